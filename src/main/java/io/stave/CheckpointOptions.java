@@ -48,7 +48,8 @@ public final class CheckpointOptions {
     }
 
     /**
-     * Sets whether files may be hard-linked. Otherwise they are copied, as by {@link Stave#checkpointCopy}.
+     * Sets whether files may be hard-linked. Otherwise they are copied, which also replaces the links that an earlier
+     * checkpoint has left in the directory.
      *
      * @param link whether to link
      * @return a copy with this setting

@@ -416,7 +416,12 @@ public final class KeySpace implements KeySpaceReader {
         return drop(WriteOptions.defaults());
     }
 
-    /** Deletes all keys of this space, like {@link Stave#deletePrefix(byte[])}. */
+    /**
+     * Deletes all keys of this space, like {@link Stave#deletePrefix(byte[])}.
+     *
+     * @deprecated It is not atomic. Use {@link #drop()}, which is, or {@code deleteRange(null, null)}.
+     */
+    @Deprecated(since = "0.9")
     public void clear() {
         long unused = deletePrefix(new byte[0]);
     }
@@ -425,7 +430,9 @@ public final class KeySpace implements KeySpaceReader {
      * Like {@link #clear()}, with options for these writes.
      *
      * @since 0.7
+     * @deprecated It is not atomic. Use {@link #drop()}, which is, or {@code deleteRange(null, null)}.
      */
+    @Deprecated(since = "0.9")
     public void clear(WriteOptions options) {
         long unused = deletePrefix(new byte[0], options);
     }

@@ -10,8 +10,8 @@ import java.util.Spliterators;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Base class for the collection views of a {@link TypedMap}. It avoids relying on the size, which takes a full scan and
- * can change concurrently.
+ * Base class for the collection views of a {@link TypedMap}. It avoids relying on the size, which can change
+ * concurrently.
  */
 abstract class MapView<T> extends AbstractCollection<T> {
 

@@ -19,15 +19,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>{@code
  * try (Snapshot snapshot = store.snapshot();
- *         Snapshot.Cursor<Entry> entries = snapshot.entries()) {
+ *         Range.Cursor<Entry> entries = snapshot.prefix(prefix).entries()) {
  *     entries.forEachRemaining(entry -> export(entry.key(), entry.value()));
  * }
  * }</pre>
  *
  * <p><b>Contents.</b> A snapshot contains exactly the writes that were visible when it was opened: all versions up to
  * {@link #version()}, whole batches only, and no values that had expired by {@link #time()}. Later writes, deletes,
- * expirations and merges do not affect it. The cursors of {@code keys} and {@code entries} iterate in disk order, which
- * is repeatable. Those of {@code range} and {@code prefix} iterate in key order.
+ * expirations and merges do not affect it. {@link #range} and {@link #prefix} iterate in key order.
+ * {@link #entriesInDiskOrder()} reads a whole store faster, in an order that is repeatable.
  *
  * <p><b>Cost.</b> Opening and closing take microseconds, and wait for no fsync. An open snapshot uses memory, up to
  * {@link Options#snapshotBytes()}, for every key that is subsequently overwritten, deleted or expired: 35 bytes per
@@ -84,57 +84,108 @@ public interface Snapshot extends AutoCloseable, ReadView {
         throw new UnsupportedOperationException("this snapshot does not support point lookups");
     }
 
-    /** {@return a cursor over all keys} See {@link #keys(byte[], Position)}. */
+    /**
+     * {@return a cursor over all keys} See {@link #keysInDiskOrder(byte[], Position)}.
+     *
+     * @since 0.9
+     */
+    default Cursor<byte[]> keysInDiskOrder() {
+        return keysInDiskOrder(new byte[0], Position.START);
+    }
+
+    /**
+     * Opens a cursor over the keys that have a prefix, in the order in which they are stored. For a segment with a hint
+     * file it reads only the hint, about 36 bytes per 16-byte key, and no values. The newest segments are read in full.
+     *
+     * @param prefix the prefix; empty for all keys. It filters the results but does not shorten the scan
+     * @param from the position to start at, from any key or entry cursor of this snapshot
+     * @return a cursor, which the caller must close
+     * @throws IllegalArgumentException if {@code from} is not a position in this snapshot
+     * @since 0.9
+     */
+    default Cursor<byte[]> keysInDiskOrder(byte[] prefix, Position from) {
+        return keys(prefix, from);
+    }
+
+    /**
+     * {@return a cursor over all entries} See {@link #entriesInDiskOrder(byte[], Position)}.
+     *
+     * @since 0.9
+     */
+    default Cursor<Entry> entriesInDiskOrder() {
+        return entriesInDiskOrder(new byte[0], Position.START);
+    }
+
+    /**
+     * Opens a cursor over the entries whose keys have a prefix, in the order in which they are stored. It reads every
+     * segment sequentially and verifies each record. Blobs are read in full, and one that is too long for an array
+     * causes a {@link ValueTooLargeException}. {@link Cursor#skipDamage()} skips such a blob, as well as one whose file
+     * is unreadable or has a newer format.
+     *
+     * @param prefix the prefix; empty for all keys. It filters the results but does not shorten the scan
+     * @param from the position to start at, from any key or entry cursor of this snapshot
+     * @return a cursor, which the caller must close
+     * @throws IllegalArgumentException if {@code from} is not a position in this snapshot
+     * @since 0.9
+     */
+    default Cursor<Entry> entriesInDiskOrder(byte[] prefix, Position from) {
+        return entries(prefix, from);
+    }
+
+    /**
+     * {@return a cursor over all keys, in disk order}
+     *
+     * @deprecated Use {@link #keysInDiskOrder()}, or {@link #range} for key order.
+     */
+    @Deprecated(since = "0.9")
     default Cursor<byte[]> keys() {
         return keys(new byte[0]);
     }
 
     /**
-     * Opens a cursor over the keys that have a prefix, from the beginning.
+     * {@return a cursor over the keys with a prefix, in disk order}
      *
-     * @param prefix the prefix; empty for all keys
-     * @return a cursor, which the caller must close
+     * @deprecated Use {@link #prefix}, which is in key order and does not scan the whole store.
      */
+    @Deprecated(since = "0.9")
     default Cursor<byte[]> keys(byte[] prefix) {
         return keys(prefix, Position.START);
     }
 
     /**
-     * Opens a cursor over the keys that have a prefix. For a segment with a hint file it reads only the hint, about 36
-     * bytes per 16-byte key, and no values. The newest segments are read in full.
+     * {@return a cursor over the keys with a prefix from a position, in disk order}
      *
-     * @param prefix the prefix; empty for all keys. It filters the results but does not shorten the scan
-     * @param from the position to start at, from any key or entry cursor of this snapshot
-     * @return a cursor, which the caller must close
-     * @throws IllegalArgumentException if {@code from} is not a position in this snapshot
+     * @deprecated Use {@link #keysInDiskOrder(byte[], Position)}.
      */
+    @Deprecated(since = "0.9")
     Cursor<byte[]> keys(byte[] prefix, Position from);
 
-    /** {@return a cursor over all entries} See {@link #entries(byte[], Position)}. */
+    /**
+     * {@return a cursor over all entries, in disk order}
+     *
+     * @deprecated Use {@link #entriesInDiskOrder()}, or {@link #range} for key order.
+     */
+    @Deprecated(since = "0.9")
     default Cursor<Entry> entries() {
         return entries(new byte[0]);
     }
 
     /**
-     * Opens a cursor over the entries whose keys have a prefix, from the beginning.
+     * {@return a cursor over the entries with a prefix, in disk order}
      *
-     * @param prefix the prefix; empty for all keys
-     * @return a cursor, which the caller must close
+     * @deprecated Use {@link #prefix}, which is in key order and does not scan the whole store.
      */
+    @Deprecated(since = "0.9")
     default Cursor<Entry> entries(byte[] prefix) {
         return entries(prefix, Position.START);
     }
 
     /**
-     * Opens a cursor over the entries whose keys have a prefix. It reads every segment sequentially and verifies each
-     * record. Blobs are read in full, and one that is too long for an array causes a {@link ValueTooLargeException}.
-     * {@link Cursor#skipDamage()} skips such a blob, as well as one whose file is unreadable or has a newer format.
+     * {@return a cursor over the entries with a prefix from a position, in disk order}
      *
-     * @param prefix the prefix; empty for all keys. It filters the results but does not shorten the scan
-     * @param from the position to start at, from any key or entry cursor of this snapshot
-     * @return a cursor, which the caller must close
-     * @throws IllegalArgumentException if {@code from} is not a position in this snapshot
+     * @deprecated Use {@link #entriesInDiskOrder(byte[], Position)}.
      */
+    @Deprecated(since = "0.9")
     Cursor<Entry> entries(byte[] prefix, Position from);
 
     /**
@@ -212,8 +263,8 @@ public interface Snapshot extends AutoCloseable, ReadView {
 
         /**
          * Skips the damage reported by the previous call, and continues at the next record listed in the segment's
-         * hint, or else at the next segment. To find out which keys may have been skipped, use {@link Snapshot#keys()},
-         * which reads hints instead of records where it can.
+         * hint, or else at the next segment. To find out which keys may have been skipped, use
+         * {@link Snapshot#keysInDiskOrder()}, which reads hints instead of records where it can.
          *
          * @return the number of segment bytes skipped
          * @throws IllegalStateException if the previous call did not encounter damage

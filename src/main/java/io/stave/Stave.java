@@ -400,7 +400,8 @@ public interface Stave extends StaveReader {
     /**
      * Atomically deletes all keys between two bounds, in a time that does not depend on their number. It is one write,
      * as durable as any other. Later puts in the range survive, and older snapshots keep their keys. For conflicts, it
-     * writes every key in the range.
+     * writes every key in the range. The bounds apply to the whole store, so they also cover the keys of
+     * {@linkplain KeySpace key spaces}.
      *
      * <p>The keys' memory and disk space are freed in the background, except for those that an older snapshot or
      * transaction handle sees. The call waits while 1,024 drops, or 256 KiB of their bounds, are unfinished, not
@@ -952,7 +953,7 @@ public interface Stave extends StaveReader {
      *
      * <p>The store's immutable files are hard-linked where the file system allows it, and copied otherwise. Linked
      * files share their owner and permissions, so changing those in the checkpoint can make the store unable to open
-     * its own files; {@link #checkpointCopy} avoids this.
+     * its own files; {@link CheckpointOptions#link(boolean)} avoids this.
      *
      * <p>If the directory holds an earlier checkpoint of this store, it is updated incrementally: missing segments are
      * added and obsolete ones deleted. A crash leaves either the old checkpoint or the new one.
@@ -1014,7 +1015,10 @@ public interface Stave extends StaveReader {
      * @param directory the destination, which is created if missing
      * @return the contents of the checkpoint and the work done
      * @since 0.2
+     * @deprecated Use {@link #checkpoint(Path, CheckpointOptions)} with {@link CheckpointOptions#link(boolean)
+     *     link(false)}.
      */
+    @Deprecated(since = "0.9")
     default CheckpointReport checkpointCopy(Path directory) {
         throw new UnsupportedOperationException("this store does not support checkpoints without hard links");
     }

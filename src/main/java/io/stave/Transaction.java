@@ -133,17 +133,32 @@ public sealed class Transaction implements ReadView permits TransactionHandle {
         return reads.get(key);
     }
 
-    /** {@return the value of a key of a key space in a new array, or null if the key is absent} */
+    /**
+     * {@return the value of a key of a key space in a new array, or null if the key is absent}
+     *
+     * @deprecated Use {@link #on(KeySpace)}, which has all operations.
+     */
+    @Deprecated(since = "0.9")
     public byte @Nullable [] get(KeySpace space, byte[] key) {
         return get(storeKey(space, key));
     }
 
-    /** {@return the value of a typed key, or null if the key is absent} */
+    /**
+     * {@return the value of a typed key, or null if the key is absent}
+     *
+     * @deprecated Use {@link #on(TypedStave)}, which has all operations.
+     */
+    @Deprecated(since = "0.9")
     public <K, V> @Nullable V get(TypedStave<K, V> typed, K key) {
         return typed.decodeValue(get(storeKey(typed, key)));
     }
 
-    /** {@return the value of a typed key, or {@code defaultValue} if the key is absent} */
+    /**
+     * {@return the value of a typed key, or {@code defaultValue} if the key is absent}
+     *
+     * @deprecated Use {@link #on(TypedStave)}, which has all operations.
+     */
+    @Deprecated(since = "0.9")
     public <K, V> V getOrDefault(TypedStave<K, V> typed, K key, V defaultValue) {
         V value = get(typed, key);
         return value == null ? defaultValue : value;
@@ -164,7 +179,9 @@ public sealed class Transaction implements ReadView permits TransactionHandle {
      * {@return the entry of a key of a key space, as {@link #getEntry(byte[])} returns it}
      *
      * @since 0.6
+     * @deprecated Use {@link #on(KeySpace)}, which has all operations.
      */
+    @Deprecated(since = "0.9")
     public @Nullable Entry getEntry(KeySpace space, byte[] key) {
         return own(space).in(this).getEntry(key);
     }
@@ -173,7 +190,9 @@ public sealed class Transaction implements ReadView permits TransactionHandle {
      * {@return the entry of a typed key, as {@link #getEntry(byte[])} returns it}
      *
      * @since 0.6
+     * @deprecated Use {@link #on(TypedStave)}, which has all operations.
      */
+    @Deprecated(since = "0.9")
     public <K, V> @Nullable TypedEntry<K, V> getEntry(TypedStave<K, V> typed, K key) {
         own(typed.space());
         return typed.in(this).getEntry(key);
@@ -245,22 +264,42 @@ public sealed class Transaction implements ReadView permits TransactionHandle {
         put(key, value, WriteOptions.defaults());
     }
 
-    /** Sets the value of a key of a key space, as {@link #put(byte[], byte[], WriteOptions)} does. */
+    /**
+     * Sets the value of a key of a key space, as {@link #put(byte[], byte[], WriteOptions)} does.
+     *
+     * @deprecated Use {@link #on(KeySpace)}, which has all operations.
+     */
+    @Deprecated(since = "0.9")
     public void put(KeySpace space, byte[] key, byte[] value, WriteOptions options) {
         put(storeKey(space, key), value, options);
     }
 
-    /** Sets the value of a key of a key space, without an expiry. */
+    /**
+     * Sets the value of a key of a key space, without an expiry.
+     *
+     * @deprecated Use {@link #on(KeySpace)}, which has all operations.
+     */
+    @Deprecated(since = "0.9")
     public void put(KeySpace space, byte[] key, byte[] value) {
         put(space, key, value, WriteOptions.defaults());
     }
 
-    /** Sets the value of a typed key, as {@link #put(byte[], byte[], WriteOptions)} does. */
+    /**
+     * Sets the value of a typed key, as {@link #put(byte[], byte[], WriteOptions)} does.
+     *
+     * @deprecated Use {@link #on(TypedStave)}, which has all operations.
+     */
+    @Deprecated(since = "0.9")
     public <K, V> void put(TypedStave<K, V> typed, K key, V value, WriteOptions options) {
         put(storeKey(typed, key), typed.values().encode(value), options);
     }
 
-    /** Sets the value of a typed key, without an expiry. */
+    /**
+     * Sets the value of a typed key, without an expiry.
+     *
+     * @deprecated Use {@link #on(TypedStave)}, which has all operations.
+     */
+    @Deprecated(since = "0.9")
     public <K, V> void put(TypedStave<K, V> typed, K key, V value) {
         put(typed, key, value, WriteOptions.defaults());
     }
@@ -270,12 +309,22 @@ public sealed class Transaction implements ReadView permits TransactionHandle {
         attempt.write(key, null, WriteOptions.defaults());
     }
 
-    /** Removes a key of a key space, as {@link #delete(byte[])} does. */
+    /**
+     * Removes a key of a key space, as {@link #delete(byte[])} does.
+     *
+     * @deprecated Use {@link #on(KeySpace)}, which has all operations.
+     */
+    @Deprecated(since = "0.9")
     public void delete(KeySpace space, byte[] key) {
         delete(storeKey(space, key));
     }
 
-    /** Removes a typed key, as {@link #delete(byte[])} does. */
+    /**
+     * Removes a typed key, as {@link #delete(byte[])} does.
+     *
+     * @deprecated Use {@link #on(TypedStave)}, which has all operations.
+     */
+    @Deprecated(since = "0.9")
     public <K> void delete(TypedStave<K, ?> typed, K key) {
         delete(storeKey(typed, key));
     }
@@ -298,7 +347,9 @@ public sealed class Transaction implements ReadView permits TransactionHandle {
      * Adds to a counter of a key space, as {@link #increment(byte[], long)} does.
      *
      * @since 0.6
+     * @deprecated Use {@link #on(KeySpace)}, which has all operations.
      */
+    @Deprecated(since = "0.9")
     public long increment(KeySpace space, byte[] key, long by) {
         return increment(storeKey(space, key), by);
     }
@@ -307,7 +358,10 @@ public sealed class Transaction implements ReadView permits TransactionHandle {
      * Adds to the value of a typed key, as {@link #increment(byte[], long)} does.
      *
      * @since 0.6
+     * @deprecated Use {@link TransactionTable#increment(Object, long)}, or {@code update} for another codec than
+     *     {@link Codec#LONG}.
      */
+    @Deprecated(since = "0.9")
     public <K> long increment(TypedStave<K, Long> typed, K key, long by) {
         return increment(
                 storeKey(typed, key),
@@ -349,7 +403,9 @@ public sealed class Transaction implements ReadView permits TransactionHandle {
      * Drops all keys of a key space, like {@link #dropRange}.
      *
      * @since 0.8
+     * @deprecated Use {@link #on(KeySpace)}, which has all operations.
      */
+    @Deprecated(since = "0.9")
     public void drop(KeySpace space) {
         dropPrefix(storeKey(space, new byte[0]));
     }

@@ -16,6 +16,9 @@ import java.util.Objects;
  * <p>Prefer {@linkplain Stave#transaction(java.util.function.Function) a function} where one fits. It is retried for
  * you, and functions that conflict queue and share fsyncs, whereas handles on one key commit once per fsync.
  *
+ * <p><b>Only calls through the handle are part of the transaction.</b> In the example, {@code accounts.put} would take
+ * effect at once, and would survive a rollback.
+ *
  * <p><b>Reads.</b> A handle sees its own writes over a {@link Snapshot}: every write that was acknowledged before it
  * began, none that is pending or later, and the keys that had not expired by then. The caller may act on any read at
  * once. Values are not kept on the heap.

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Methods behave like their counterparts in {@link TypedStave}, but return no versions, which only the commit
  * assigns. Options may set an expiry, as in {@link Transaction#put(byte[], byte[], WriteOptions)}, but no durability. A
- * table may be used only inside the transaction's function, and on its thread.
+ * table may be used only when and where its transaction may.
  *
  * @param <K> the key type
  * @param <V> the value type
@@ -56,7 +56,8 @@ public final class TransactionTable<K, V> implements TypedReader<K, V> {
 
     /** {@return the value of a key, or {@code defaultValue} if the key is absent} */
     public V getOrDefault(K key, V defaultValue) {
-        return tx.getOrDefault(table, key, defaultValue);
+        V value = get(key);
+        return value == null ? defaultValue : value;
     }
 
     @Override
@@ -96,7 +97,7 @@ public final class TransactionTable<K, V> implements TypedReader<K, V> {
 
     /** Sets the value of a key. This does not count as a read, unless the options keep the expiry. */
     public void put(K key, V value, WriteOptions options) {
-        tx.put(table, key, value, options);
+        tx.put(storeKey(key), table.values().encode(value), options);
     }
 
     /** Sets the value of a key, without an expiry. */
@@ -120,7 +121,7 @@ public final class TransactionTable<K, V> implements TypedReader<K, V> {
 
     /** Removes a key. This does not count as a read. */
     public void delete(K key) {
-        tx.delete(table, key);
+        tx.delete(storeKey(key));
     }
 
     /**
@@ -217,7 +218,12 @@ public final class TransactionTable<K, V> implements TypedReader<K, V> {
         return deleteEncodedPrefix(table.reader().encodePrefix(first, firstCodec, second, secondCodec));
     }
 
-    /** Deletes all keys, like {@link #deleteRange}. */
+    /**
+     * Deletes all keys, like {@link #deleteRange}.
+     *
+     * @deprecated Use {@link #drop()}, which has no limit on the number of keys, or {@code deleteRange(null, null)}.
+     */
+    @Deprecated(since = "0.9")
     public void clear() {
         long unused = deleteRange(null, null);
     }

@@ -180,7 +180,7 @@ final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K,
 
     @Override
     public void clear() {
-        space.clear();
+        long unused = space.deletePrefix(new byte[0]);
     }
 
     @Override

@@ -336,10 +336,12 @@ public final class TypedStave<K, V> implements TypedReader<K, V> {
     }
 
     /**
-     * Deletes all keys, like {@link KeySpace#clear(WriteOptions)}. It is not atomic.
+     * Deletes all keys, like {@link KeySpace#clear(WriteOptions)}.
      *
      * @since 0.7
+     * @deprecated It is not atomic. Use {@link #drop()}, which is, or {@code deleteRange(null, null)}.
      */
+    @Deprecated(since = "0.9")
     public void clear(WriteOptions options) {
         space.clear(options);
     }
@@ -348,7 +350,9 @@ public final class TypedStave<K, V> implements TypedReader<K, V> {
      * Calls {@link #clear(WriteOptions)} with the default options.
      *
      * @since 0.7
+     * @deprecated It is not atomic. Use {@link #drop()}, which is, or {@code deleteRange(null, null)}.
      */
+    @Deprecated(since = "0.9")
     public void clear() {
         clear(WriteOptions.defaults());
     }

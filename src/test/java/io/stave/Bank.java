@@ -51,21 +51,21 @@ public final class Bank {
         int to = random.nextInt(accounts);
         long wanted = random.nextLong(1, TOTAL);
         return tx -> {
-            long amount = Math.min(wanted, tx.getOrDefault(balances, from, 0L));
+            long amount = Math.min(wanted, tx.on(balances).getOrDefault(from, 0L));
             add(tx, from, -amount);
             add(tx, to, amount);
-            long count = tx.getOrDefault(transfers, thread, 0L) + 1;
-            tx.put(transfers, thread, count);
+            long count = tx.on(transfers).getOrDefault(thread, 0L) + 1;
+            tx.on(transfers).put(thread, count);
             return count;
         };
     }
 
     private void add(Transaction tx, int account, long amount) {
-        long balance = tx.getOrDefault(balances, account, 0L) + amount;
+        long balance = tx.on(balances).getOrDefault(account, 0L) + amount;
         if (balance == 0) {
-            tx.delete(balances, account);
+            tx.on(balances).delete(account);
         } else {
-            tx.put(balances, account, balance);
+            tx.on(balances).put(account, balance);
         }
     }
 
@@ -74,7 +74,7 @@ public final class Bank {
         return store.transaction(tx -> {
             long total = 0;
             for (int account = 0; account < accounts; account++) {
-                total += tx.getOrDefault(balances, account, 0L);
+                total += tx.on(balances).getOrDefault(account, 0L);
             }
             return total;
         });

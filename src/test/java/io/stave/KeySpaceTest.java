@@ -64,7 +64,7 @@ class KeySpaceTest {
             assertArrayEquals(bytes(space.name() + "b"), space.get(bytes("b")));
         }
 
-        spaces.get(0).clear();
+        spaces.get(0).deleteRange(null, null);
 
         assertEquals(0, spaces.get(0).size());
         assertNull(spaces.get(0).get(bytes("b")));
@@ -114,7 +114,7 @@ class KeySpaceTest {
         store.apply(puts);
         store.put(bytes("other"), bytes("value"));
 
-        space.clear();
+        space.deleteRange(null, null);
 
         assertEquals(0, space.size());
         assertEquals(List.of("other"), keys(store.range(null, null)));

@@ -51,7 +51,6 @@ class OperationMatrixTest {
             "dropRange",
             "dropPrefix",
             "drop",
-            "clear",
             "openWriter",
             "putStream",
             "putAsync");
@@ -73,7 +72,7 @@ class OperationMatrixTest {
             "applyAsync takes a batch, which accepts key spaces and typed tables",
             List.of("KeySpace.putAsync", "TypedStave.putAsync"),
             "too easy to call by mistake; deleteRange(null, null) does it",
-            List.of("Stave.clear", "Stave.drop"));
+            List.of("Stave.drop"));
 
     private static final WriteOptions SYNC = WriteOptions.defaults().durability(Durability.SYNC);
     private static final byte[] KEY = Codec.STRING.encode("a");
@@ -146,15 +145,13 @@ class OperationMatrixTest {
                 Named.of("typed drop of a range", space -> table(space).dropRange(null, "b", SYNC)),
                 Named.of("typed drop of a prefix", space -> table(space).dropPrefix("a", SYNC)),
                 Named.of("typed drop of a component", space -> table(space).dropPrefix("a", Codec.STRING, SYNC)),
-                Named.of("clear", space -> space.clear(SYNC)),
                 Named.of("typed", space -> table(space).delete("a", SYNC)),
                 Named.of("typed by version", space -> table(space)
                         .delete("a", space.getEntry(KEY).version(), SYNC)),
                 Named.of("typed expiry", space -> table(space).setExpiry("a", Instant.EPOCH, SYNC)),
                 Named.of("typed range", space -> table(space).deleteRange(null, "b", SYNC)),
                 Named.of("typed prefix", space -> table(space).deletePrefix("a", SYNC)),
-                Named.of("typed component", space -> table(space).deletePrefix("a", Codec.STRING, SYNC)),
-                Named.of("typed clear", space -> table(space).clear(SYNC)));
+                Named.of("typed component", space -> table(space).deletePrefix("a", Codec.STRING, SYNC)));
     }
 
     @ParameterizedTest
@@ -208,7 +205,7 @@ class OperationMatrixTest {
             }
         }
         store.space("emptied").put(KEY, KEY);
-        store.space("emptied").clear();
+        store.space("emptied").deleteRange(null, null);
         List<byte[]> outside = List.of(KEY, new byte[] {'z'}, new byte[] {(byte) 0xff, 0, 1});
         outside.forEach(key -> store.put(key, KEY));
         store.put(new byte[] {0, 'a', 0}, KEY);

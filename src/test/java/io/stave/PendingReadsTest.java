@@ -131,7 +131,9 @@ class PendingReadsTest {
     /** Each way to leave a call. It reveals "null" if key 1 is deleted, and "10" if it is not. */
     static Stream<Named<Function<Stave, Object>>> exits() {
         return Stream.of(
-                exit("single read", (store, table) -> store.transaction(tx -> tx.get(table, 1))),
+                exit(
+                        "single read",
+                        (store, table) -> store.transaction(tx -> tx.on(table).get(1))),
                 exit(
                         "contains",
                         (store, table) -> store.transaction(tx -> tx.on(table).contains(1) ? 10 : null)),
@@ -149,7 +151,8 @@ class PendingReadsTest {
                                 store.transaction(tx -> tx.on(table).range(1, 2).count() == 1 ? 10 : null)),
                 exit(
                         "exception after a single read",
-                        (store, table) -> store.transaction(tx -> fail(tx.get(table, 1)))),
+                        (store, table) ->
+                                store.transaction(tx -> fail(tx.on(table).get(1)))),
                 exit(
                         "exception after a range",
                         (store, table) -> store.transaction(
@@ -157,7 +160,7 @@ class PendingReadsTest {
                 exit(
                         "error",
                         (store, table) -> store.transaction(tx -> {
-                            throw new Seen(tx.get(table, 1));
+                            throw new Seen(tx.on(table).get(1));
                         })),
                 exit("update that throws", (store, table) -> table.update(1, PendingReadsTest::fail)),
                 exit("update that leaves a key absent", (store, table) -> table.update(1, value -> value)),
@@ -165,7 +168,7 @@ class PendingReadsTest {
                         "unsynced delete",
                         (store, table) -> store.transaction(
                                 tx -> {
-                                    tx.delete(table, 3);
+                                    tx.on(table).delete(3);
                                     return tx.on(table).range(1, 2).count() == 1 ? 10 : null;
                                 },
                                 OS)));
@@ -234,13 +237,13 @@ class PendingReadsTest {
         List<Long> seen = new ArrayList<>();
         diskFull = true;
         long result = store.transaction(tx -> {
-            seen.add(tx.get(table, 1));
+            seen.add(tx.on(table).get(1));
             gate.open();
             assertInstanceOf(
                     StoreFullException.class,
                     pending.handle((ok, failure) -> failure).join());
             table.put(2, 22L);
-            return tx.get(table, 1);
+            return tx.on(table).get(1);
         });
         assertEquals(List.of(11L, 10L), seen);
         assertEquals(10L, result);
@@ -315,7 +318,8 @@ class PendingReadsTest {
     @Test
     void readingAnUnsyncedWriteAddsNoFsync() throws Exception {
         var unused = hold(new Batch().put(table, 1, 11L), OS);
-        Background<Long> read = waiting(() -> store.transaction(tx -> tx.get(table, 1)));
+        Background<Long> read =
+                waiting(() -> store.transaction(tx -> tx.on(table).get(1)));
         gate.open();
         assertEquals(11L, read.join());
         try (Stave recovered = Engine.open(disk.afterCrash(CrashState.syncedOnly()), options, true)) {

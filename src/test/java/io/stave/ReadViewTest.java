@@ -58,12 +58,12 @@ class ReadViewTest {
 
     private void save(long id, String customer) {
         store.transaction(tx -> {
-            String old = tx.get(orders, id);
+            String old = tx.on(orders).get(id);
             if (old != null) {
-                tx.delete(byCustomer, new OrderKey(old, id));
+                tx.on(byCustomer).delete(new OrderKey(old, id));
             }
-            tx.put(orders, id, customer);
-            tx.put(byCustomer, new OrderKey(customer, id), "");
+            tx.on(orders).put(id, customer);
+            tx.on(byCustomer).put(new OrderKey(customer, id), "");
             return null;
         });
     }

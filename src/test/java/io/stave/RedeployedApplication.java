@@ -30,7 +30,7 @@ public final class RedeployedApplication implements Consumer<Path> {
             store.putAsync(KEY, KEY).join();
             store.apply(new Batch().put(KEY, KEY).delete(KEY));
             try (Snapshot snapshot = store.snapshot();
-                    Snapshot.Cursor<Entry> entries = snapshot.entries()) {
+                    Snapshot.Cursor<Entry> entries = snapshot.entriesInDiskOrder()) {
                 store.put(KEY, KEY);
                 entries.forEachRemaining(entry -> {});
             }

@@ -119,8 +119,8 @@ class RetriedFunctionTest {
         String message = assertThrows(
                         IllegalStateException.class,
                         () -> store.transaction(tx -> {
-                            accounts.put("payer", tx.getOrDefault(accounts, "payer", 100L) - 30);
-                            return accounts.put("payee", tx.getOrDefault(accounts, "payee", 0L) + 30);
+                            accounts.put("payer", tx.on(accounts).getOrDefault("payer", 100L) - 30);
+                            return accounts.put("payee", tx.on(accounts).getOrDefault("payee", 0L) + 30);
                         }))
                 .getMessage();
         assertTrue(message.contains("2 such writes were applied") && message.contains("Transaction.put"), message);

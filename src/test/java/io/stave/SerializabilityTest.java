@@ -357,7 +357,7 @@ class SerializabilityTest {
         List<Step> steps = new ArrayList<>(handle.reads);
         int key = random.nextInt(KEYS);
         int id = ids.incrementAndGet();
-        handle.tx.put(data, key, id);
+        handle.tx.on(data).put(key, id);
         steps.add(put(key, id));
         commit(handle.tx, id, steps, durability);
     }
@@ -370,13 +370,13 @@ class SerializabilityTest {
         int id = ids.incrementAndGet();
         get(tx, key, steps);
         Thread.yield();
-        tx.put(data, key, id);
+        tx.on(data).put(key, id);
         steps.add(put(key, id));
         commit(tx, id, steps, durability);
     }
 
     private void commit(TransactionHandle tx, int id, List<Step> steps, WriteOptions options) {
-        tx.put(commits, id, id);
+        tx.on(commits).put(id, id);
         try {
             committed(options.durability() == null ? tx.commit() : tx.commit(options.durability()), steps);
             handleCommits.incrementAndGet();
@@ -393,10 +393,10 @@ class SerializabilityTest {
                 tx -> {
                     List<Step> done = new ArrayList<>();
                     for (int key : scan(tx, new Random(seed), done)) {
-                        tx.delete(data, key);
+                        tx.on(data).delete(key);
                         done.add(delete(key));
                     }
-                    tx.delete(commits, -id);
+                    tx.on(commits).delete(-id);
                     return done;
                 },
                 durability);
@@ -426,14 +426,14 @@ class SerializabilityTest {
                         List<Integer> found = random.nextInt(4) == 0 ? get(tx, key, done) : scan(tx, random, done);
                         if (found.size() < 2) {
                             int inserted = random.nextInt(KEYS);
-                            tx.put(data, inserted, id);
+                            tx.on(data).put(inserted, id);
                             done.add(put(inserted, id));
                         } else {
-                            tx.delete(data, found.get(0));
+                            tx.on(data).delete(found.get(0));
                             done.add(delete(found.get(0)));
                         }
                     }
-                    tx.put(commits, id, id);
+                    tx.on(commits).put(id, id);
                     return done;
                 },
                 durability);
@@ -441,7 +441,7 @@ class SerializabilityTest {
     }
 
     private List<Integer> get(Transaction tx, int key, List<Step> steps) {
-        Integer value = tx.get(data, key);
+        Integer value = tx.on(data).get(key);
         steps.add(model -> Objects.equals(model.get(key), value));
         return List.of();
     }
@@ -487,7 +487,7 @@ class SerializabilityTest {
             allHaveLooked.countDown();
             Background.await(() -> allHaveLooked.getCount() == 0);
             if (taken < 3) {
-                tx.put(data, customer, customer);
+                tx.on(data).put(customer, customer);
             }
         }));
         assertEquals(3, data.size());
@@ -505,8 +505,8 @@ class SerializabilityTest {
                         if (rival == 0) {
                             data.update(0, value -> value == null ? 1 : value + 1);
                         } else {
-                            store.runInTransaction(tx -> tx.put(
-                                    data, 0, (int) tx.on(data).range(null, null).count()));
+                            store.runInTransaction(tx -> tx.on(data)
+                                    .put(0, (int) tx.on(data).range(null, null).count()));
                         }
                         rivalCommits.incrementAndGet();
                     }
@@ -518,7 +518,9 @@ class SerializabilityTest {
                 if (attempts.incrementAndGet() > 6) {
                     throw new Error("starved");
                 }
-                int seen = slowReadsRange ? (int) tx.on(data).range(null, null).count() : tx.getOrDefault(data, 0, 0);
+                int seen = slowReadsRange
+                        ? (int) tx.on(data).range(null, null).count()
+                        : tx.on(data).getOrDefault(0, 0);
                 int before = rivalCommits.get();
                 Background.await(() -> rivalCommits.get() > before + 2 * rivals.size()
                         || rivals.stream()
@@ -526,7 +528,7 @@ class SerializabilityTest {
                                         && LockSupport.getBlocker(rival.thread()) != null));
                 commits.put(0, 0); // neither plain writes nor other keys wait
                 commits.update(1, value -> 1);
-                tx.put(data, 1, seen);
+                tx.on(data).put(1, seen);
             });
         } finally {
             stop.set(true);
@@ -550,7 +552,7 @@ class SerializabilityTest {
                 taken.add(store.transaction(tx -> {
                     maxAttempts.accumulateAndGet(attempts.incrementAndGet(), Math::max);
                     int job = data.in(tx).range(null, null).first().key();
-                    tx.delete(data, job);
+                    tx.on(data).delete(job);
                     return job;
                 }));
             }

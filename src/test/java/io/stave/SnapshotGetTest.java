@@ -51,11 +51,11 @@ class SnapshotGetTest {
             }
             List<String> looped = new ArrayList<>();
             try (Snapshot snapshot = store.snapshot();
-                    Snapshot.Cursor<byte[]> keys = snapshot.keys()) {
+                    Snapshot.Cursor<byte[]> keys = snapshot.keysInDiskOrder()) {
                 for (byte[] key : keys) {
                     looped.add(new String(key, UTF_8));
                 }
-                assertEquals(3, snapshot.entries().stream().count());
+                assertEquals(3, snapshot.entriesInDiskOrder().stream().count());
             }
             assertEquals(List.of("a", "b", "c"), looped);
 

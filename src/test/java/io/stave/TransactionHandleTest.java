@@ -152,7 +152,7 @@ class TransactionHandleTest {
     @MethodSource("changesOfTheRange")
     void changeBetweenTheBeginningAndTheFirstReadOfARangeIsAConflict(Consumer<TypedStave<Integer, Integer>> change) {
         for (boolean merged : new boolean[] {false, true}) {
-            table.clear();
+            table.deleteRange(null, null);
             fill();
             try (TransactionHandle tx = store.begin()) {
                 change.accept(table);
@@ -279,7 +279,7 @@ class TransactionHandleTest {
         try (TransactionHandle tx = store.begin(isolation)) {
             assertEquals(0, tx.on(table).get(10));
             assertEquals(3, keys(tx, 0, 100).size());
-            table.clear();
+            table.deleteRange(null, null);
             assertEquals(Stave.NO_VERSION, tx.commit());
         }
     }

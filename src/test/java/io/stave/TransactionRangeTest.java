@@ -161,7 +161,7 @@ class TransactionRangeTest {
         seats.put("a1", 1L);
         assertTrue(conflicts(
                 tx -> {
-                    tx.put(seats, "a2", 2L);
+                    tx.on(seats).put("a2", 2L);
                     assertEquals(
                             2L, seats.in(tx).prefix("a").descending().first().value());
                     assertArrayEquals(

@@ -93,7 +93,7 @@ class TransactionTableTest {
             assertEquals(1, view.deleteRange("b", null));
         });
         assertEquals(Map.of("aa", 5L), table.asMap());
-        store.runInTransaction(tx -> tx.on(table).clear());
+        store.runInTransaction(tx -> tx.on(table).deleteRange(null, null));
         assertEquals(Map.of(), table.asMap());
     }
 
@@ -115,7 +115,7 @@ class TransactionTableTest {
         assertThrows(
                 ArithmeticException.class,
                 () -> store.runInTransaction(tx -> {
-                    tx.on(table).clear();
+                    tx.on(table).deleteRange(null, null);
                     throw new ArithmeticException();
                 }));
         assertEquals(3, table.size());
@@ -142,7 +142,8 @@ class TransactionTableTest {
             for (byte i = 1; i <= 4; i++) {
                 tx.put(new byte[] {i}, filler); // leaves room for two of the three deletes
             }
-            String message = assertThrows(IllegalArgumentException.class, tx.on(table)::clear)
+            String message = assertThrows(
+                            IllegalArgumentException.class, () -> tx.on(table).deleteRange(null, null))
                     .getMessage();
             assertTrue(message.contains("after 2 keys"), message);
             for (byte i = 1; i <= 4; i++) {
@@ -159,7 +160,7 @@ class TransactionTableTest {
         }
         TransactionTable<String, Long> leaked = store.transaction(tx -> tx.on(table));
         assertThrows(IllegalStateException.class, () -> leaked.put("a", 0L));
-        assertThrows(IllegalStateException.class, leaked::clear);
+        assertThrows(IllegalStateException.class, leaked::drop);
     }
 
     @Test

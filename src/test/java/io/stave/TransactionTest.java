@@ -67,9 +67,9 @@ class TransactionTest {
 
     /** Reads two keys whose sum is always 10, but sees 11 on the first attempt. */
     private long tornSum(Transaction tx) {
-        long a = tx.getOrDefault(numbers, "a", 10L);
+        long a = tx.on(numbers).getOrDefault("a", 10L);
         inFirstAttempt(() -> numbers.asMap().putAll(Map.of("a", 9L, "b", 1L)));
-        return a + tx.getOrDefault(numbers, "b", 0L);
+        return a + tx.on(numbers).getOrDefault("b", 0L);
     }
 
     @Test
@@ -77,13 +77,13 @@ class TransactionTest {
         numbers.put("old", 1L);
         run(tx -> {
             tx.put(KEY, new byte[] {2});
-            tx.put(space, KEY, new byte[] {3});
-            tx.put(numbers, "new", 4L);
-            tx.delete(numbers, "old");
+            tx.on(space).put(KEY, new byte[] {3});
+            tx.on(numbers).put("new", 4L);
+            tx.on(numbers).delete("old");
             assertArrayEquals(new byte[] {2}, tx.get(KEY));
             assertArrayEquals(new byte[] {3}, tx.get(space.key(KEY)));
-            assertEquals(4L, tx.get(numbers, "new"));
-            assertNull(tx.get(numbers, "old"));
+            assertEquals(4L, tx.on(numbers).get("new"));
+            assertNull(tx.on(numbers).get("old"));
             assertNull(store.get(KEY));
             assertEquals(Map.of("old", 1L), numbers.asMap());
         });
@@ -91,7 +91,7 @@ class TransactionTest {
         assertArrayEquals(new byte[] {3}, space.get(KEY));
         assertEquals(Map.of("new", 4L), numbers.asMap());
 
-        run(tx -> tx.delete(space, KEY));
+        run(tx -> tx.on(space).delete(KEY));
         assertNull(space.get(KEY));
     }
 
@@ -99,10 +99,10 @@ class TransactionTest {
     void readsAreRepeatableAndAConflictRetriesTheTransaction() {
         numbers.put("a", 1L);
         run(tx -> {
-            long seen = tx.get(numbers, "a");
+            long seen = tx.on(numbers).get("a");
             inFirstAttempt(() -> numbers.put("a", 2L));
-            assertEquals(seen, tx.get(numbers, "a"));
-            tx.put(numbers, "saw " + seen, seen);
+            assertEquals(seen, tx.on(numbers).get("a"));
+            tx.on(numbers).put("saw " + seen, seen);
         });
         assertEquals(Map.of("a", 2L, "saw 2", 2L), numbers.asMap());
     }
@@ -110,9 +110,9 @@ class TransactionTest {
     @Test
     void creatingAKeyThatWasReadAsAbsentIsAConflict() {
         run(tx -> {
-            long seen = tx.getOrDefault(numbers, "a", 0L);
+            long seen = tx.on(numbers).getOrDefault("a", 0L);
             inFirstAttempt(() -> numbers.put("a", 5L));
-            tx.put(numbers, "copy", seen);
+            tx.on(numbers).put("copy", seen);
         });
         assertEquals(5L, numbers.get("copy"));
     }
@@ -120,8 +120,8 @@ class TransactionTest {
     @Test
     void blindWritesAndCreateThenDeleteCauseNoConflict() {
         run(tx -> {
-            assertNull(tx.get(numbers, "a"));
-            tx.put(numbers, "blind", 1L);
+            assertNull(tx.on(numbers).get("a"));
+            tx.on(numbers).put("blind", 1L);
             numbers.put("a", 5L);
             numbers.delete("a");
             numbers.put("blind", 2L);
@@ -142,7 +142,7 @@ class TransactionTest {
 
     @Test
     void exceptionAfterInconsistentReadsIsRetried() {
-        run(tx -> tx.put(numbers, "quotient", 1 / (11 - tornSum(tx))));
+        run(tx -> tx.on(numbers).put("quotient", 1 / (11 - tornSum(tx))));
         assertEquals(1L, numbers.get("quotient"));
         assertEquals(2, attempts.get());
     }
@@ -157,7 +157,11 @@ class TransactionTest {
     void exceptionAfterConsistentReadsPropagatesAndWritesNothing() {
         RuntimeException failure = new RuntimeException("insufficient funds");
         Consumer<Transaction> body = tx -> {
-            tx.put(numbers, "c", tx.getOrDefault(numbers, "a", 0L) + tx.getOrDefault(numbers, "b", 0L));
+            tx.on(numbers)
+                    .put(
+                            "c",
+                            tx.on(numbers).getOrDefault("a", 0L)
+                                    + tx.on(numbers).getOrDefault("b", 0L));
             throw failure;
         };
         assertSame(failure, assertThrows(RuntimeException.class, () -> run(body)));
@@ -168,7 +172,7 @@ class TransactionTest {
     @Test
     void transactionThrowsConflictAfterMaxAttempts() {
         Consumer<Transaction> body = tx -> {
-            tx.put(numbers, "b", tx.getOrDefault(numbers, "a", 0L));
+            tx.on(numbers).put("b", tx.on(numbers).getOrDefault("a", 0L));
             CompletableFuture.runAsync(() -> numbers.put("a", 1L)).join();
         };
         assertThrows(TransactionConflictException.class, () -> run(body));
@@ -180,7 +184,7 @@ class TransactionTest {
     void expiryOfAKeyThatWasReadIsAConflict() {
         numbers.put("lease", 1L, SECOND);
         run(tx -> {
-            tx.put(numbers, "copy", tx.getOrDefault(numbers, "lease", 0L));
+            tx.on(numbers).put("copy", tx.on(numbers).getOrDefault("lease", 0L));
             clock.advance(1000);
         });
         assertEquals(0L, numbers.get("copy"));
@@ -193,10 +197,11 @@ class TransactionTest {
         List.of("kept", "removed", "deleted").forEach(key -> numbers.put(key, 1L, SECOND));
         numbers.put("permanent", 1L);
         run(tx -> {
-            tx.put(numbers, "removed", 2L);
-            tx.delete(numbers, "deleted");
-            tx.put(numbers, "own", 2L, SECOND);
-            List.of("kept", "permanent", "absent", "deleted", "own").forEach(key -> tx.put(numbers, key, 3L, keep));
+            tx.on(numbers).put("removed", 2L);
+            tx.on(numbers).delete("deleted");
+            tx.on(numbers).put("own", 2L, SECOND);
+            List.of("kept", "permanent", "absent", "deleted", "own")
+                    .forEach(key -> tx.on(numbers).put(key, 3L, keep));
         });
         assertEquals(Instant.ofEpochMilli(NOW + 1000), numbers.getEntry("kept").expiry());
         assertEquals(Instant.ofEpochMilli(NOW + 1000), numbers.getEntry("own").expiry());
@@ -213,8 +218,8 @@ class TransactionTest {
         numbers.put("a", 1L, SECOND);
         space.put(KEY, KEY);
         run(tx -> {
-            assertEquals(numbers.getEntry("a"), tx.getEntry(numbers, "a"));
-            assertEquals(space.getEntry(KEY), tx.getEntry(space, KEY));
+            assertEquals(numbers.getEntry("a"), tx.on(numbers).getEntry("a"));
+            assertEquals(space.getEntry(KEY), tx.on(space).getEntry(KEY));
             inFirstAttempt(() -> numbers.put("a", 2L));
             tx.put(KEY, KEY, SECOND);
             assertEquals(
@@ -231,11 +236,11 @@ class TransactionTest {
         Codec<Long> decimal = Codec.mapped(Long::valueOf, String::valueOf, Codec.STRING);
         TypedStave<String, Long> texts = store.space("texts").typed(Codec.STRING, decimal);
         run(tx -> {
-            tx.increment(numbers, "a", 1);
+            tx.on(numbers).increment("a", 1);
             inFirstAttempt(() -> numbers.put("a", 10L, SECOND));
-            tx.increment(numbers, "a", 1);
-            assertEquals(-3, tx.increment(space, KEY, -3));
-            assertEquals(7, tx.increment(texts, "b", 7));
+            tx.on(numbers).increment("a", 1);
+            assertEquals(-3, tx.on(space).increment(KEY, -3));
+            assertEquals(7, tx.on(texts).increment("b", 7));
             assertEquals(Long.MAX_VALUE, tx.increment(KEY, Long.MAX_VALUE));
             assertThrows(ArithmeticException.class, () -> tx.increment(KEY, 1));
         });
@@ -266,7 +271,7 @@ class TransactionTest {
         run(tx -> {
             assertThrows(IllegalArgumentException.class, () -> tx.put(KEY, new byte[Stave.MAX_VALUE_LENGTH + 1]));
             assertThrows(IllegalArgumentException.class, () -> tx.delete(new byte[0]));
-            assertThrows(NullPointerException.class, () -> tx.put(numbers, "a", null));
+            assertThrows(NullPointerException.class, () -> tx.on(numbers).put("a", null));
         });
         assertEquals(5001, store.get(KEY).length);
     }
@@ -276,13 +281,13 @@ class TransactionTest {
         store.apply(new Batch().put(KEY, new byte[1 << 20]));
         run(tx -> tx.contains(KEY)); // loads classes
         long before = Allocations.ofThisThread();
-        run(tx -> tx.put(space, KEY, new byte[tx.contains(KEY) ? 1 : 0]));
+        run(tx -> tx.on(space).put(KEY, new byte[tx.contains(KEY) ? 1 : 0]));
         long allocated = Allocations.ofThisThread() - before;
         assertTrue(allocated < 1 << 19, allocated + " bytes");
 
         attempts.set(0);
         run(tx -> {
-            tx.put(numbers, "present", tx.contains(KEY) ? 1L : 0L);
+            tx.on(numbers).put("present", tx.contains(KEY) ? 1L : 0L);
             inFirstAttempt(() -> store.delete(KEY));
         });
         assertEquals(0L, numbers.get("present"));
@@ -344,7 +349,7 @@ class TransactionTest {
         RuntimeException thrown = assertThrows(
                 RuntimeException.class,
                 () -> run(tx -> {
-                    tx.put(numbers, "sum", tornSum(tx));
+                    tx.on(numbers).put("sum", tornSum(tx));
                     if (attempts.get() == 1) {
                         throw cancelled;
                     }
@@ -368,7 +373,7 @@ class TransactionTest {
 
     @Test
     void statisticsCountCommitsAndConflicts() {
-        run(tx -> tx.put(numbers, "sum", tornSum(tx)));
+        run(tx -> tx.on(numbers).put("sum", tornSum(tx)));
         numbers.increment("sum", 1);
         assertThrows(ArithmeticException.class, () -> numbers.increment("sum", Long.MAX_VALUE));
         assertEquals(new Stats.Transactions(2, 1, 0, 0, 0, 0), store.stats().transactions());
@@ -397,8 +402,8 @@ class TransactionTest {
             return tx;
         });
         assertThrows(IllegalStateException.class, () -> leaked.get(KEY));
-        assertThrows(IllegalStateException.class, () -> leaked.put(numbers, "a", 1L));
-        assertThrows(IllegalStateException.class, () -> leaked.delete(space, KEY));
+        assertThrows(IllegalStateException.class, () -> leaked.on(numbers).put("a", 1L));
+        assertThrows(IllegalStateException.class, () -> leaked.on(space).delete(KEY));
         assertFalse(store.contains(KEY));
     }
 
@@ -414,9 +419,13 @@ class TransactionTest {
     void transactionRejectsKeySpaceOfAnotherStore() {
         try (Stave other = Engine.open(new SimulatedDirectory(), options, true)) {
             TypedStave<String, Long> typed = other.typed(Codec.STRING, Codec.LONG);
-            assertThrows(IllegalArgumentException.class, () -> run(tx -> tx.get(other.space("raw"), KEY)));
-            assertThrows(IllegalArgumentException.class, () -> run(tx -> tx.put(typed, "a", 1L)));
-            assertThrows(IllegalArgumentException.class, () -> run(tx -> tx.getEntry(typed, "a")));
+            assertThrows(
+                    IllegalArgumentException.class,
+                    () -> run(tx -> tx.on(other.space("raw")).get(KEY)));
+            assertThrows(
+                    IllegalArgumentException.class, () -> run(tx -> tx.on(typed).put("a", 1L)));
+            assertThrows(
+                    IllegalArgumentException.class, () -> run(tx -> tx.on(typed).getEntry("a")));
         }
     }
 
@@ -431,7 +440,7 @@ class TransactionTest {
     void interruptedTransactionWaitsForARetryingOneAndKeepsItsFlag() throws Exception {
         CompletableFuture<Background<Boolean>> rival = new CompletableFuture<>();
         run(tx -> {
-            tx.put(numbers, "a", tx.getOrDefault(numbers, "a", 0L) + 1);
+            tx.on(numbers).put("a", tx.on(numbers).getOrDefault("a", 0L) + 1);
             inFirstAttempt(() -> numbers.put("a", 10L));
             Turns.outlastUnqueuedRetries();
             if (attempts.get() == 2) {
@@ -446,7 +455,7 @@ class TransactionTest {
     private boolean doubleWhileInterrupted() {
         Thread.currentThread().interrupt();
         store.transaction(tx -> {
-            tx.put(numbers, "a", tx.get(numbers, "a") * 2);
+            tx.on(numbers).put("a", tx.on(numbers).get("a") * 2);
             return null;
         });
         return Thread.interrupted();

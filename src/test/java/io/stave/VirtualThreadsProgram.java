@@ -207,7 +207,7 @@ final class VirtualThreadsProgram {
         try (Snapshot snapshot = driver.once(store::snapshot)) {
             driver.once(() -> List.of(store.put(KEY, KEY), store.merge())); // the snapshot now reads replaced segments
             driver.shared(Snapshot.class, snapshot);
-            driver.fresh(Snapshot.Cursor.class, snapshot::entries);
+            driver.fresh(Snapshot.Cursor.class, snapshot::entriesInDiskOrder);
         }
         Changes changes = driver.once(() -> store.changes(new byte[0]));
         driver.token = driver.once(() -> {

@@ -444,6 +444,7 @@ public final class Engine extends AbstractStoreReader
     }
 
     @Override
+    @SuppressWarnings("deprecation")
     public CheckpointReport checkpointCopy(Path path) {
         return checkpoint(path, CheckpointOptions.defaults().link(false));
     }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.CheckpointOptions;
 import io.stave.Options;
 import io.stave.Stave;
 import io.stave.cli.terminal.ExitCode;
@@ -37,7 +38,7 @@ class CheckpointCommandsTest {
             open.put("key".getBytes(UTF_8), "value".getBytes(UTF_8));
             open.put("blob".getBytes(UTF_8), new byte[200]);
             StoreInternals.saveTables(open, table -> table < 2);
-            open.checkpointCopy(checkpoint);
+            open.checkpoint(checkpoint, CheckpointOptions.defaults().link(false));
         }
     }
 

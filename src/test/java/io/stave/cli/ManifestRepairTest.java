@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Changes;
 import io.stave.ChangesLostException;
+import io.stave.CheckpointOptions;
 import io.stave.SegmentStats;
 import io.stave.Stave;
 import java.io.IOException;
@@ -56,7 +57,7 @@ class ManifestRepairTest {
 
     private void checkpointAndWrite() {
         try (Stave store = sample.open()) {
-            store.checkpointCopy(backup);
+            store.checkpoint(backup, CheckpointOptions.defaults().link(false));
             sample.fill(store, "new");
         }
     }
@@ -231,7 +232,7 @@ class ManifestRepairTest {
         Files.delete(manifest);
         sample.run(0, "repair");
         try (Stave store = sample.open()) {
-            store.checkpointCopy(backup);
+            store.checkpoint(backup, CheckpointOptions.defaults().link(false));
         }
         SampleStore updated = new SampleStore(backup);
         updated.expected.putAll(sample.expected);
@@ -241,7 +242,7 @@ class ManifestRepairTest {
     @Test
     void manifestNewerThanSegmentsIsRebuilt() throws IOException {
         try (Stave store = sample.open()) {
-            store.checkpointCopy(backup);
+            store.checkpoint(backup, CheckpointOptions.defaults().link(false));
             store.merge();
         }
         SampleStore older = new SampleStore(backup);

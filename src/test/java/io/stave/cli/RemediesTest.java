@@ -5,6 +5,7 @@ import static io.stave.cli.SampleStore.bytes;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.stave.CheckpointOptions;
 import io.stave.CorruptionException;
 import io.stave.Stave;
 import io.stave.engine.support.Silence;
@@ -38,7 +39,7 @@ class RemediesTest {
         backup = new SampleStore(directory.resolve("backup"));
         try (Stave store = sample.open()) {
             sample.fill(store, "old");
-            store.checkpointCopy(backup.path);
+            store.checkpoint(backup.path, CheckpointOptions.defaults().link(false));
             backup.expected.putAll(sample.expected);
             sample.fill(store, "new");
         }

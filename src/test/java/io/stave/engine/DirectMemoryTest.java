@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.Batch;
 import io.stave.BlobReader;
 import io.stave.Changes;
+import io.stave.CheckpointOptions;
 import io.stave.Durability;
 import io.stave.MergePolicy;
 import io.stave.Options;
@@ -113,7 +114,9 @@ class DirectMemoryTest {
                     transfer(store, 3 << 20, base.resolve("copy"));
                     transfer(store, 5 << 20, base.resolve("copy"));
                     store.merge();
-                    store.checkpointCopy(base.resolve("checkpoint"));
+                    store.checkpoint(
+                            base.resolve("checkpoint"),
+                            CheckpointOptions.defaults().link(false));
                 }
                 assertEquals(0, pool("mapped").getCount(), "mappings after the close");
             }
@@ -140,8 +143,10 @@ class DirectMemoryTest {
                 try (Snapshot snapshot = store.snapshot()) {
                     store.put(key(i), new byte[500]);
                     assertNotNull(snapshot.get(key(1400)));
-                    assertTrue(snapshot.entries(new byte[0]).hasNext());
-                    assertTrue(snapshot.keys(new byte[0]).hasNext());
+                    assertTrue(snapshot.entriesInDiskOrder(new byte[0], Snapshot.Position.START)
+                            .hasNext());
+                    assertTrue(snapshot.keysInDiskOrder(new byte[0], Snapshot.Position.START)
+                            .hasNext());
                     assertTrue(store.prefix(key(i)).entries().hasNext());
                 }
             }

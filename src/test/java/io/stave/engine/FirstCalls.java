@@ -226,7 +226,7 @@ final class FirstCalls {
         add("typed put", () -> table().put("key", 1L));
         add("typed size", () -> table().size());
         add("map", () -> table().asMap().putIfAbsent("other", 2L));
-        add("clear", () -> store.space("s").clear());
+        add("clear", () -> store.space("s").deleteRange(null, null));
         add("openWriter", () -> store.openWriter(key).close());
         add("beginUpload", () -> store.beginUpload(key).abort());
         add("uploads", () -> store.uploads());
@@ -243,7 +243,11 @@ final class FirstCalls {
         add("planMerge", () -> store.planMerge());
         add("merge", () -> store.merge());
         add("checkpoint", () -> store.checkpoint(directory.resolve("linked")));
-        add("checkpointCopy", () -> store.checkpointCopy(directory.resolve("copied")));
+        add(
+                "checkpointCopy",
+                () -> store.checkpoint(
+                        directory.resolve("copied"),
+                        CheckpointOptions.defaults().link(false)));
         add("checkpointAsync", () -> store.checkpointAsync(directory.resolve("async"), CheckpointOptions.defaults())
                 .join());
         run();
@@ -311,8 +315,8 @@ final class FirstCalls {
         add("time", () -> snapshot.time());
         add("pinnedBytes", () -> snapshot.pinnedBytes());
         add("undoBytes", () -> snapshot.undoBytes());
-        add("keys", () -> snapshot.keys().hasNext());
-        add("entries", () -> snapshot.entries().hasNext());
+        add("keys", () -> snapshot.keysInDiskOrder().hasNext());
+        add("entries", () -> snapshot.entriesInDiskOrder().hasNext());
         run();
         cursors(snapshot);
         add("close of a snapshot", () -> snapshot.close());

@@ -202,7 +202,7 @@ class StoreListenerTest {
         copyDiskForReopen();
         try (Stave store = open(new Recorder());
                 var snapshot = store.snapshot();
-                var entries = snapshot.entries()) {
+                var entries = snapshot.entriesInDiskOrder()) {
             assertThrows(CorruptionException.class, () -> {
                 while (entries.hasNext()) {
                     entries.next();

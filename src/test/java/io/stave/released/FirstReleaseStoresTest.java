@@ -111,7 +111,7 @@ class FirstReleaseStoresTest {
         if (store instanceof Stave writable) {
             Set<String> keys = new TreeSet<>();
             try (Snapshot snapshot = writable.snapshot();
-                    Snapshot.Cursor<byte[]> cursor = snapshot.keys()) {
+                    Snapshot.Cursor<byte[]> cursor = snapshot.keysInDiskOrder()) {
                 cursor.forEachRemaining(key -> keys.add(new String(key, UTF_8)));
             }
             assertEquals(expected.keySet(), keys);

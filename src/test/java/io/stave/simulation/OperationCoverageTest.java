@@ -46,10 +46,10 @@ class OperationCoverageTest {
     /** The reason for each group of exempt operations, which are named by the type that declares them. */
     private static final Map<String, String> EXEMPT = Map.of(
             "takes a path; the simulation calls the same code with a simulated directory",
-            "Stave.open Stave.checkpoint Stave.checkpointAsync Stave.checkpointCopy Stave.restore",
+            "Stave.open Stave.checkpoint Stave.checkpointAsync Stave.restore",
             "only encodes keys or values for an operation that the simulation calls",
             "Stave.space Stave.typed Stave.increment ReadView.space ReadView.spaces KeySpaceReader.typed Batch.drop"
-                    + " Transaction.on Transaction.drop Transaction.getOrDefault Transaction.increment",
+                    + " Transaction.on Transaction.increment",
             "is what runInTransaction calls",
             "Stave.transaction",
             "does not touch the store",
@@ -90,6 +90,7 @@ class OperationCoverageTest {
 
     private static boolean isOperation(Method method) {
         return method.getDeclaringClass().getPackageName().equals("io.stave")
+                && !method.isAnnotationPresent(Deprecated.class)
                 && !Set.of("equals", "hashCode", "toString").contains(method.getName());
     }
 

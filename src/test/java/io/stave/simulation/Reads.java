@@ -81,8 +81,9 @@ final class Reads {
         boolean values = dice.oneIn(2);
         Snapshot.Position position = Snapshot.Position.START;
         for (int limit : new int[] {dice.upTo(keys.count()), Integer.MAX_VALUE}) {
-            try (Snapshot.Cursor<?> cursor =
-                    values ? snapshot.entries(span.prefix(), position) : snapshot.keys(span.prefix(), position)) {
+            try (Snapshot.Cursor<?> cursor = values
+                    ? snapshot.entriesInDiskOrder(span.prefix(), position)
+                    : snapshot.keysInDiskOrder(span.prefix(), position)) {
                 for (int i = 0; i < limit && cursor.hasNext(); i++) {
                     Object next = cursor.next();
                     assertNull(found.put(indexOf(next), found(next)), "a key is returned twice");

@@ -45,8 +45,8 @@ class ApplicationCrashIT extends KitFixture {
                     for (int i = 0; i < 30; i++) {
                         String id = "\u00e9\\n\n" + i;
                         store.transaction(tx -> {
-                            tx.put(strings(store), id, "order");
-                            tx.put(strings(store), id + "/index", "order");
+                            tx.on(strings(store)).put(id, "order");
+                            tx.on(strings(store)).put(id + "/index", "order");
                             return null;
                         });
                         done.accept(id);

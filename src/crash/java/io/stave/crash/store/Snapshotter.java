@@ -72,7 +72,7 @@ final class Snapshotter implements Runnable {
     /** Returns the versions of all keys. */
     private Map<Integer, Long> walk(Snapshot snapshot) {
         Map<Integer, Long> versions = new LinkedHashMap<>();
-        try (Snapshot.Cursor<Entry> entries = snapshot.entries()) {
+        try (Snapshot.Cursor<Entry> entries = snapshot.entriesInDiskOrder()) {
             while (entries.hasNext()) {
                 Entry entry = entries.next();
                 int key = number(entry.key());

@@ -1,6 +1,5 @@
 package io.stave.compare.report;
 
-import java.util.Comparator;
 import static io.stave.compare.report.Text.enumerate;
 import static io.stave.compare.report.Text.paragraph;
 
@@ -10,6 +9,7 @@ import io.stave.compare.result.Measurement.Status;
 import io.stave.compare.work.LongRunWorkload;
 import io.stave.compare.work.Results;
 import io.stave.compare.work.SteadyLoad;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -32,8 +32,7 @@ final class PageText {
     /** Names the releases and machines, and the results that the described method does not apply to. */
     private static String origin(List<Comparison> comparisons) {
         List<String> releases = distinct(comparisons, one -> one.fact("release")).stream()
-.sorted(Comparator.comparing(release -> release.replaceAll("\\b(\\d)\\b", "0$1"))) // 0.9 before 0.10
-
+                .sorted(Comparator.comparing(release -> release.replaceAll("\\b(\\d)\\b", "0$1"))) // 0.9 before 0.10
                 .toList();
         List<String> unchecked = distinct(
                 comparisons.stream().filter(PageText::lacksCompilingShare).toList(),

@@ -1,5 +1,6 @@
 package io.stave.cli.commands;
 
+import io.stave.CheckpointOptions;
 import io.stave.CheckpointReport;
 import io.stave.Options;
 import io.stave.Stave;
@@ -53,7 +54,7 @@ public final class CheckpointCommand extends ReportingCommand<CheckpointReport> 
             }
             try (Stave store = openForMaintenance(Options.defaults(), progress)) {
                 progress.begin("taking a checkpoint in " + target);
-                return copy ? store.checkpointCopy(target) : store.checkpoint(target);
+                return store.checkpoint(target, CheckpointOptions.defaults().link(!copy));
             }
         } catch (IllegalArgumentException e) {
             throw usage(String.valueOf(e.getMessage()));

@@ -237,7 +237,11 @@ public final class Sweeper {
                     return;
                 }
                 blobs.add(new ExpiredBlob(
-                        entries.high(index), entries.low(index), KeyBytes.of(entries.entry(index).key()), current.copy(), sequence));
+                        entries.high(index),
+                        entries.low(index),
+                        KeyBytes.of(entries.entry(index).key()),
+                        current.copy(),
+                        sequence));
                 if (blobs.size() == MAX_TOMBSTONES) {
                     writeTombstones();
                 }

@@ -6,7 +6,7 @@ import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.read.VersionedValue;
 import org.jspecify.annotations.Nullable;
 
-/** The store as one {@link TransactionAttempt} uses it. It remembers the attempt's reads in order to validate them. */
+/** Serves the reads of one {@link TransactionAttempt}, and validates them when it commits. */
 sealed interface Backend extends AutoCloseable permits EngineBackend, ApiBackend {
 
     /** What the attempt has to keep of the keys that it reads one by one. */

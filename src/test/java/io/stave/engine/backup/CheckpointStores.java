@@ -77,7 +77,7 @@ abstract class CheckpointStores {
     static Map<String, String> content(Stave store) {
         Map<String, String> content = new TreeMap<>();
         try (Snapshot snapshot = store.snapshot()) {
-            snapshot.entries()
+            snapshot.entriesInDiskOrder()
                     .forEachRemaining(entry -> content.put(
                             new String(entry.key()),
                             entry.version() + ": " + java.util.Arrays.hashCode(entry.value())));

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.CheckpointOptions;
 import io.stave.CheckpointReport;
 import io.stave.CorruptionException;
 import io.stave.MergePolicy;
@@ -100,10 +101,12 @@ class RestoreTest {
     void checkpointCopyReplacesEarlierHardLinks() throws IOException {
         Map<String, String> content = storeWithCheckpoint();
         try (Stave store = Stave.open(storePath, OPTIONS)) {
-            CheckpointReport first = store.checkpointCopy(checkpoint);
+            CheckpointReport first =
+                    store.checkpoint(checkpoint, CheckpointOptions.defaults().link(false));
             assertEquals(0, first.linked());
             assertEquals(first.segments(), first.copied());
-            CheckpointReport second = store.checkpointCopy(checkpoint);
+            CheckpointReport second =
+                    store.checkpoint(checkpoint, CheckpointOptions.defaults().link(false));
             assertEquals(second.segments(), second.kept());
         }
         try (Stream<Path> files = Files.list(checkpoint)) {

@@ -142,7 +142,7 @@ class BlobReaderTest extends BlobStore {
         store.put(KEY, bytes(2, 3000));
         store.put(KEY, bytes(3, 3000));
         assertEquals(3, blobs().size(), "blobs created and replaced since the snapshot are kept too");
-        try (Snapshot.Cursor<Entry> entries = snapshot.entries()) {
+        try (Snapshot.Cursor<Entry> entries = snapshot.entriesInDiskOrder()) {
             assertArrayEquals(bytes(1, 3000), entries.next().value());
         }
         snapshot.close();
@@ -157,7 +157,7 @@ class BlobReaderTest extends BlobStore {
         Snapshot second = store.snapshot();
         store.put(KEY, bytes(2, 10));
         first.close();
-        try (Snapshot.Cursor<Entry> entries = second.entries()) {
+        try (Snapshot.Cursor<Entry> entries = second.entriesInDiskOrder()) {
             assertArrayEquals(bytes(1, 3000), entries.next().value());
         }
         second.close();

@@ -49,7 +49,7 @@ record ObservedState(Map<Integer, ModelValue> held, Map<Integer, StaveException>
         Map<ByteBuffer, Integer> numbers = new HashMap<>();
         keys.forEach(key -> numbers.put(ByteBuffer.wrap(StoreImageBuilder.key(key)), key));
         try (Snapshot snapshot = store.snapshot();
-                Snapshot.Cursor<Entry> entries = snapshot.entries()) {
+                Snapshot.Cursor<Entry> entries = snapshot.entriesInDiskOrder()) {
             boolean more = true;
             while (more) {
                 try {

@@ -86,7 +86,7 @@ final class TruncateWhileMapped {
 
     private static void walk(Stave store) {
         try (Snapshot snapshot = store.snapshot();
-                Snapshot.Cursor<Entry> entries = snapshot.entries()) {
+                Snapshot.Cursor<Entry> entries = snapshot.entriesInDiskOrder()) {
             while (entries.hasNext()) {
                 Entry entry = entries.next();
                 if (!Arrays.equals(value(entry.key()[0]), entry.value())) {

@@ -75,7 +75,7 @@ final class FaultReaders {
         }
         Map<Integer, ModelValue> found = new TreeMap<>();
         int failures = 0;
-        try (Cursor<Entry> cursor = walked.entries()) {
+        try (Cursor<Entry> cursor = walked.entriesInDiskOrder()) {
             for (boolean more = true; more; ) {
                 try {
                     more = cursor.hasNext();

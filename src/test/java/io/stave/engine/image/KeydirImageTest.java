@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.CheckpointOptions;
 import io.stave.Durability;
 import io.stave.MergePolicy;
 import io.stave.Options;
@@ -217,7 +218,7 @@ class KeydirImageTest {
             StoreInternals.saveTables(store, table -> table == StoreInternals.tableOf(store, key(0)));
             if (copiedBy.equals("checkpoint")) {
                 path = root.resolve("checkpoint");
-                store.checkpointCopy(path);
+                store.checkpoint(path, CheckpointOptions.defaults().link(false));
             }
         }
         try (StoreDirectory directory = openDirectory(path)) {

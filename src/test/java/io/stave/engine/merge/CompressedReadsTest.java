@@ -98,7 +98,7 @@ class CompressedReadsTest extends CompressedStores {
                 }
                 store.merge();
                 for (Snapshot snapshot : List.of(before, after)) {
-                    assertEntries(snapshot.entries());
+                    assertEntries(snapshot.entriesInDiskOrder());
                     assertEntries(snapshot.range(null, null).entries());
                     expected.forEach((key, value) -> assertArrayEquals(value, snapshot.get(bytes(key))));
                 }

@@ -98,7 +98,7 @@ class KeyOnlyCallsTest {
     @Test
     void sizeAndClearReadNoRecord() {
         assertEquals(KEYS, pages.size());
-        pages.clear();
+        pages.deleteRange(null, null);
         assertEquals(0, bytesRead);
         assertEquals(0, store.stats().keys());
     }

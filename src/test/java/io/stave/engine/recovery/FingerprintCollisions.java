@@ -64,7 +64,8 @@ public final class FingerprintCollisions {
         assertEquals(expected.size(), store.stats().keys());
         Set<String> keys = new TreeSet<>();
         try (Snapshot snapshot = store.snapshot()) {
-            snapshot.keys().forEachRemaining(key -> assertTrue(keys.add(new String(key, StandardCharsets.UTF_8))));
+            snapshot.keysInDiskOrder()
+                    .forEachRemaining(key -> assertTrue(keys.add(new String(key, StandardCharsets.UTF_8))));
         }
         assertEquals(expected.keySet(), keys);
     }

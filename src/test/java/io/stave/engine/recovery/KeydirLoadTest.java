@@ -105,7 +105,7 @@ class KeydirLoadTest {
                     if (life == 1) {
                         StoreInternals.keydirLoad(store).await();
                     }
-                    assertEquals(before, collect(snapshot.entries()));
+                    assertEquals(before, collect(snapshot.entriesInDiskOrder()));
                 }
                 if (life > 0) {
                     assertExactStatistics(store);

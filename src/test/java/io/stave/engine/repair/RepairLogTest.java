@@ -67,7 +67,7 @@ class RepairLogTest {
         TreeSet<String> keys = new TreeSet<>();
         try (Stave open = Stave.open(store, MANUAL);
                 var snapshot = open.snapshot();
-                var cursor = snapshot.keys()) {
+                var cursor = snapshot.keysInDiskOrder()) {
             cursor.forEachRemaining(key -> keys.add(new String(key, StandardCharsets.UTF_8)));
         }
         return String.join(" ", keys);

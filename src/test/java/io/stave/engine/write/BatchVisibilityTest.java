@@ -245,7 +245,7 @@ class BatchVisibilityTest {
 
     private static void assertShowsOldKeys(Snapshot snapshot) {
         List<Integer> seen = new ArrayList<>();
-        snapshot.entries().forEachRemaining(entry -> {
+        snapshot.entriesInDiskOrder().forEachRemaining(entry -> {
             int i = ByteBuffer.wrap(entry.key()).getInt();
             assertArrayEquals(value(i, 1), entry.value());
             seen.add(i);

@@ -137,11 +137,13 @@ public final class SnapshotHandle implements Snapshot {
     }
 
     @Override
+    @SuppressWarnings("deprecation") // its successor calls it
     public Cursor<byte[]> keys(byte[] prefix, Position from) {
         return cursor(true, KeyEntry::key, prefix, from);
     }
 
     @Override
+    @SuppressWarnings("deprecation") // its successor calls it
     public Cursor<Entry> entries(byte[] prefix, Position from) {
         return cursor(false, record -> snapshot.entry((RecordCursor) record), prefix, from);
     }

@@ -13,7 +13,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The point in time of a snapshot.
+ * The state of the store when a snapshot was opened, which decides what the snapshot sees.
  *
  * @param end where the published part of the log ended. Records after it may be in the files already
  * @param time the clock time, in epoch milliseconds

@@ -66,7 +66,7 @@ public final class RepairRecovery {
     public static boolean hasServerData(Stave store) {
         boolean recognized = false;
         try (Snapshot data = store.snapshot();
-                Snapshot.Cursor<byte[]> keys = data.keys()) {
+                Snapshot.Cursor<byte[]> keys = data.keysInDiskOrder()) {
             for (int i = 0; i < SAMPLE_KEYS && keys.hasNext(); i++) {
                 byte[] stored = keys.next();
                 if (stored[0] < NamespacedKey.DUE || stored[0] > Namespace.MAX_LENGTH) {
@@ -116,7 +116,7 @@ public final class RepairRecovery {
 
     private void scan() {
         try (Snapshot data = store.snapshot();
-                Snapshot.Cursor<Entry> entries = data.entries()) {
+                Snapshot.Cursor<Entry> entries = data.entriesInDiskOrder()) {
             while (entries.hasNext()) {
                 Entry entry = entries.next();
                 NamespacedKey key = NamespacedKey.ofStored(entry.key());

@@ -38,7 +38,7 @@ public final class ReplicaDigest {
         Slots slots = Slots.of(range == null ? null : ValueCodec.decode(ByteBuffer.wrap(range), 0));
         long index = 0;
         long[] sums = new long[digest.getDigestLength() / Long.BYTES];
-        try (Snapshot.Cursor<Entry> entries = snapshot.entries()) {
+        try (Snapshot.Cursor<Entry> entries = snapshot.entriesInDiskOrder()) {
             while (entries.hasNext()) {
                 Entry entry = entries.next();
                 if (NamespacedKey.ofStored(entry.key()).equals(ReplicaState.APPLIED)) {

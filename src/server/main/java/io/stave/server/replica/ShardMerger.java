@@ -54,7 +54,7 @@ public final class ShardMerger {
             BatchEncoder encoder = new BatchEncoder(Integer.MAX_VALUE);
             ApplyBatch batch = begin(to);
             long added = 0;
-            try (Snapshot.Cursor<Entry> entries = data.entries()) {
+            try (Snapshot.Cursor<Entry> entries = data.entriesInDiskOrder()) {
                 while (entries.hasNext()) {
                     Entry entry = entries.next();
                     NamespacedKey owner = ChunkedValues.owner(entry, data);
@@ -110,7 +110,7 @@ public final class ShardMerger {
             BatchEncoder encoder = new BatchEncoder(Integer.MAX_VALUE);
             ApplyBatch batch = begin(store);
             try (Snapshot data = store.snapshot();
-                    Snapshot.Cursor<Entry> entries = data.entries()) {
+                    Snapshot.Cursor<Entry> entries = data.entriesInDiskOrder()) {
                 while (entries.hasNext()) {
                     Entry entry = entries.next();
                     Value value = entry.version() <= last ? value(entry) : null; // the marker is not an encoded value

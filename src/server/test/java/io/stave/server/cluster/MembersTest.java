@@ -407,7 +407,7 @@ class MembersTest {
     /** Returns the only user key. */
     private static byte[] key(Stave store) {
         try (Snapshot snapshot = store.snapshot();
-                Snapshot.Cursor<Entry> entries = snapshot.entries(new byte[] {0})) {
+                Snapshot.Cursor<Entry> entries = snapshot.entriesInDiskOrder(new byte[] {0}, Snapshot.Position.START)) {
             return entries.next().key();
         }
     }

@@ -104,7 +104,7 @@ class RangeTest {
             Collections.reverse(inOrder);
             assertEquals(inOrder, keys(large.range(null, null).descending()));
             try (Snapshot snapshot = large.snapshot();
-                    Snapshot.Cursor<byte[]> all = snapshot.keys()) {
+                    Snapshot.Cursor<byte[]> all = snapshot.keysInDiskOrder()) {
                 Set<String> seen = new HashSet<>();
                 all.forEachRemaining(key -> seen.add(new String(key, ISO_8859_1)));
                 assertEquals(new HashSet<>(inOrder), seen);

@@ -119,7 +119,7 @@ class SpaceSizesTest {
         store.space("table2").put(new byte[1], new byte[1]);
         store.put("table".getBytes(UTF_8), new byte[1]);
         assertImmediateSize(999);
-        table.clear();
+        table.deleteRange(null, null);
         assertImmediateSize(0);
     }
 

@@ -85,7 +85,7 @@ class ManySnapshotsTest {
         writer.join();
         assertEquals(1, table.in(snapshot).get(1));
         assertEquals(1, table.in(snapshot).range(null, null).count());
-        try (var entries = snapshot.entries()) {
+        try (var entries = snapshot.entriesInDiskOrder()) {
             assertEquals(1, entries.stream().count());
         }
     }

@@ -117,7 +117,7 @@ class SnapshotConcurrencyTest {
             assertTrue(snapshot.version() >= before, "the snapshot includes all earlier acknowledged writes");
             for (int walk = 0; walk < 2; walk++) {
                 TreeMap<String, ModelValue> entries = new TreeMap<>();
-                Snapshot.Cursor<Entry> cursor = snapshot.entries();
+                Snapshot.Cursor<Entry> cursor = snapshot.entriesInDiskOrder();
                 while (cursor.hasNext()) {
                     Entry entry = cursor.next();
                     ModelValue held = new ModelValue(entry.version(), entry.value());
@@ -125,12 +125,12 @@ class SnapshotConcurrencyTest {
                     if (random.nextInt(20) == 0) {
                         Snapshot.Position here = cursor.position();
                         cursor.close();
-                        cursor = snapshot.entries(new byte[0], here);
+                        cursor = snapshot.entriesInDiskOrder(new byte[0], here);
                         Thread.yield();
                     }
                 }
                 TreeSet<String> keys = new TreeSet<>();
-                try (Snapshot.Cursor<byte[]> all = snapshot.keys()) {
+                try (Snapshot.Cursor<byte[]> all = snapshot.keysInDiskOrder()) {
                     all.forEachRemaining(key -> assertTrue(keys.add(new String(key, UTF_8)), "listed once"));
                 }
                 seen.add(new Seen(snapshot.version(), entries, keys));

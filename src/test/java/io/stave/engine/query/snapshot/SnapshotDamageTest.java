@@ -136,7 +136,7 @@ class SnapshotDamageTest {
         fill();
         damage(segment(1), offset(3) + 100);
         try (Snapshot snapshot = store.snapshot()) {
-            Cursor<Entry> entries = snapshot.entries();
+            Cursor<Entry> entries = snapshot.entriesInDiskOrder();
             for (int i = 0; i < 3; i++) {
                 assertEquals(key(i), new String(entries.next().key(), UTF_8));
             }
@@ -148,7 +148,7 @@ class SnapshotDamageTest {
             }
             assertThrows(
                     CorruptionException.class,
-                    snapshot.entries(new byte[0], entries.position())::next,
+                    snapshot.entriesInDiskOrder(new byte[0], entries.position())::next,
                     "a cursor resumed at that position reports it too");
             assertThrows(CorruptionException.class, entries::next);
             assertEquals(RECORD, entries.skipDamage());
@@ -156,7 +156,7 @@ class SnapshotDamageTest {
             List<Long> skipped = new ArrayList<>();
             assertEquals(keys(0, 1, 2, 3), walk(entries, skipped));
             assertEquals(List.of(), skipped);
-            assertEquals(keys(), walk(snapshot.keys(), skipped), "the hint lists all keys");
+            assertEquals(keys(), walk(snapshot.keysInDiskOrder(), skipped), "the hint lists all keys");
             assertEquals(List.of(), skipped);
         }
     }
@@ -169,7 +169,7 @@ class SnapshotDamageTest {
         damage(segment(2), LINK + offset(6) + RECORD - 1);
         try (Snapshot snapshot = store.snapshot()) {
             List<Long> skipped = new ArrayList<>();
-            assertEquals(keys(7, 8, 13), walk(snapshot.entries(), skipped));
+            assertEquals(keys(7, 8, 13), walk(snapshot.entriesInDiskOrder(), skipped));
             assertEquals(List.of((long) RECORD, (long) RECORD, (long) RECORD), skipped);
         }
     }
@@ -180,7 +180,7 @@ class SnapshotDamageTest {
         damage(segment(1), offset(3));
         directory.delete("0000000000000001.hint");
         try (Snapshot snapshot = store.snapshot()) {
-            for (Cursor<?> cursor : List.of(snapshot.keys(), snapshot.entries())) {
+            for (Cursor<?> cursor : List.of(snapshot.keysInDiskOrder(), snapshot.entriesInDiskOrder())) {
                 List<Long> skipped = new ArrayList<>();
                 assertEquals(keys(3, 4, 5, 6), walk(cursor, skipped));
                 assertEquals(List.of((long) (RECORDS_PER_SEGMENT - 3) * RECORD), skipped);
@@ -194,7 +194,7 @@ class SnapshotDamageTest {
         damage(segment(3), LINK + offset(2));
         try (Snapshot snapshot = store.snapshot()) {
             List<Long> skipped = new ArrayList<>();
-            assertEquals(keys(16, 17, 18, 19), walk(snapshot.entries(), skipped));
+            assertEquals(keys(16, 17, 18, 19), walk(snapshot.entriesInDiskOrder(), skipped));
             assertEquals(List.of(4L * RECORD), skipped);
         }
     }
@@ -203,7 +203,7 @@ class SnapshotDamageTest {
     void skipDamageThrowsIfCursorIsNotAtACorruptRecord() {
         fill();
         try (Snapshot snapshot = store.snapshot()) {
-            Cursor<Entry> entries = snapshot.entries();
+            Cursor<Entry> entries = snapshot.entriesInDiskOrder();
             assertThrows(IllegalStateException.class, entries::skipDamage);
             entries.next();
             assertThrows(IllegalStateException.class, entries::skipDamage);
@@ -224,7 +224,7 @@ class SnapshotDamageTest {
             assertTrue(inputs.contains(1L));
             int[] copy = copyOf(key(1));
             damage(segment(copy[0]), copy[1] + 300);
-            Cursor<Entry> entries = snapshot.entries();
+            Cursor<Entry> entries = snapshot.entriesInDiskOrder();
             assertEquals(key(0), new String(entries.next().key(), UTF_8));
             for (int again = 0; again < 3; again++) {
                 CorruptionException found = assertThrows(CorruptionException.class, entries::hasNext);
@@ -240,7 +240,7 @@ class SnapshotDamageTest {
     /** Returns the segment and offset of a key's record, which a merge has just written. */
     private int[] copyOf(String key) {
         try (Snapshot now = store.snapshot();
-                Cursor<byte[]> keys = now.keys()) {
+                Cursor<byte[]> keys = now.keysInDiskOrder()) {
             while (keys.hasNext()) {
                 Position at = keys.position();
                 if (new String(keys.next(), UTF_8).equals(key)) {
@@ -255,7 +255,7 @@ class SnapshotDamageTest {
     void failedReadIsRetriedByTheNextCall() {
         fill();
         try (Snapshot snapshot = store.snapshot()) {
-            for (Cursor<?> cursor : List.of(snapshot.entries(), snapshot.keys())) {
+            for (Cursor<?> cursor : List.of(snapshot.entriesInDiskOrder(), snapshot.keysInDiskOrder())) {
                 List<String> shown = new ArrayList<>();
                 IOException cause = new IOException("Input/output error");
                 for (int i = 0; i < 20; i++) {
@@ -283,7 +283,7 @@ class SnapshotDamageTest {
     void closeDuringScanIsNotReportedAsCorruption() {
         fill();
         Snapshot snapshot = store.snapshot();
-        Cursor<Entry> entries = snapshot.entries();
+        Cursor<Entry> entries = snapshot.entriesInDiskOrder();
         directory.rule((act, name, position, length) -> {
             if (act == FileOp.READ && GateDirectory.segment(name)) {
                 snapshot.close();

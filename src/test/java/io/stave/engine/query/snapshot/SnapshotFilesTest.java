@@ -75,13 +75,13 @@ class SnapshotFilesTest {
 
     private static Set<String> keys(Snapshot snapshot) {
         Set<String> keys = new TreeSet<>();
-        snapshot.keys().forEachRemaining(key -> assertTrue(keys.add(new String(key, UTF_8))));
+        snapshot.keysInDiskOrder().forEachRemaining(key -> assertTrue(keys.add(new String(key, UTF_8))));
         return keys;
     }
 
     private static Set<String> entries(Snapshot snapshot) {
         Set<String> keys = new TreeSet<>();
-        snapshot.entries().forEachRemaining(entry -> assertTrue(keys.add(new String(entry.key(), UTF_8))));
+        snapshot.entriesInDiskOrder().forEachRemaining(entry -> assertTrue(keys.add(new String(entry.key(), UTF_8))));
         return keys;
     }
 
@@ -188,7 +188,8 @@ class SnapshotFilesTest {
         fill(20, 500);
         List<String> before = disk.leaks();
         Snapshot snapshot = store.snapshot();
-        List<Snapshot.Cursor<?>> cursors = List.of(snapshot.entries(), snapshot.keys(), snapshot.entries());
+        List<Snapshot.Cursor<?>> cursors =
+                List.of(snapshot.entriesInDiskOrder(), snapshot.keysInDiskOrder(), snapshot.entriesInDiskOrder());
         cursors.forEach(Snapshot.Cursor::next);
         assertEquals(before.size() + 3, disk.leaks().size());
         snapshot.close();
@@ -300,7 +301,7 @@ class SnapshotFilesTest {
         Set<String> keys = new TreeSet<>();
         Snapshot.Position at = Snapshot.Position.START;
         for (boolean more = true; more; ) {
-            try (Snapshot.Cursor<Entry> page = snapshot.entries(new byte[0], at)) {
+            try (Snapshot.Cursor<Entry> page = snapshot.entriesInDiskOrder(new byte[0], at)) {
                 for (int i = 0; i < length && page.hasNext(); i++) {
                     assertTrue(keys.add(new String(page.next().key(), UTF_8)));
                 }

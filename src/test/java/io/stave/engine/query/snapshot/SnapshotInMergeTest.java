@@ -79,12 +79,12 @@ class SnapshotInMergeTest {
             Map<String, Long> seen = new TreeMap<>();
             snapshots
                     .get(i)
-                    .entries()
+                    .entriesInDiskOrder()
                     .forEachRemaining((Entry e) -> assertEquals(
                             null, seen.put(new String(e.key()), e.version()), "each key is returned once"));
             assertEquals(expected.get(i), seen, "snapshot " + i);
             List<String> keys = new ArrayList<>();
-            snapshots.get(i).keys().forEachRemaining(key -> keys.add(new String(key)));
+            snapshots.get(i).keysInDiskOrder().forEachRemaining(key -> keys.add(new String(key)));
             assertEquals(
                     List.copyOf(expected.get(i).keySet()),
                     keys.stream().sorted().toList());
@@ -175,7 +175,7 @@ class SnapshotInMergeTest {
             try (Snapshot snapshot = inline.snapshot()) {
                 assertEquals(List.of(1L), merge.get().join().inputs());
                 List<Entry> entries = new ArrayList<>();
-                snapshot.entries().forEachRemaining(entries::add);
+                snapshot.entriesInDiskOrder().forEachRemaining(entries::add);
                 assertEquals(5, entries.size());
             }
         }

@@ -104,7 +104,7 @@ class SnapshotLimitsTest {
         try (Snapshot snapshot = store.snapshot()) {
             assertEquals(0, snapshot.undoBytes());
             put(20_000, 30_000, 20);
-            assertEquals(20_000, count(snapshot.entries()));
+            assertEquals(20_000, count(snapshot.entriesInDiskOrder()));
             assertEquals(0, snapshot.undoBytes(), "new keys and scans use no undo memory");
             put(0, 5_000, 30);
             long bytes = snapshot.undoBytes();
@@ -124,7 +124,7 @@ class SnapshotLimitsTest {
         put(0, 40_000, 20);
         AtomicInteger tables = countTables();
         Snapshot snapshot = store.snapshot();
-        Cursor<Entry> begun = snapshot.entries();
+        Cursor<Entry> begun = snapshot.entriesInDiskOrder();
         begun.next();
         put(0, 20_000, 30);
         store.merge();
@@ -133,23 +133,24 @@ class SnapshotLimitsTest {
         Snapshot other = store.snapshot();
         put(20_000, 39_000, 30);
         for (int again = 0; again < 2; again++) {
-            SnapshotOverflowException overflow = assertThrows(SnapshotOverflowException.class, snapshot::entries);
+            SnapshotOverflowException overflow =
+                    assertThrows(SnapshotOverflowException.class, snapshot::entriesInDiskOrder);
             assertEquals(40_000, overflow.version());
             assertEquals(LIMIT, overflow.limit());
             assertTrue(overflow.overwritten() > LIMIT / 52 && overflow.overwritten() < LIMIT / 24);
             assertThrows(SnapshotOverflowException.class, begun::hasNext);
         }
         assertTrue(other.undoBytes() >= 24 * 19_000);
-        assertEquals(40_000, count(other.entries()));
+        assertEquals(40_000, count(other.entriesInDiskOrder()));
         put(0, 1, 1);
-        assertEquals(40_000, count(other.keys()));
+        assertEquals(40_000, count(other.keysInDiskOrder()));
         other.close();
         assertEquals(0, tables.get(), "the undo tables are freed");
         assertFalse(directory.exists(SegmentNames.segment(1)), "the pinned files are deleted");
         snapshot.close();
-        assertThrows(SnapshotOverflowException.class, snapshot::keys, "later calls report the same cause");
+        assertThrows(SnapshotOverflowException.class, snapshot::keysInDiskOrder, "later calls report the same cause");
         try (Snapshot next = store.snapshot()) {
-            assertEquals(40_000, count(next.entries()));
+            assertEquals(40_000, count(next.entriesInDiskOrder()));
         }
     }
 
@@ -159,7 +160,7 @@ class SnapshotLimitsTest {
         Snapshot snapshot = store.snapshot();
         directory.fail(FileOp.ALLOCATE, name -> true, new IOException("Cannot allocate memory"));
         put(0, 35_000, 20);
-        assertThrows(StoreIOException.class, snapshot::entries);
+        assertThrows(StoreIOException.class, snapshot::entriesInDiskOrder);
         assertEquals(40_000, store.stats().keys());
     }
 
@@ -176,7 +177,7 @@ class SnapshotLimitsTest {
             }
         });
         put(50, 51, 10);
-        assertThrows(StoreIOException.class, snapshot::entries);
+        assertThrows(StoreIOException.class, snapshot::entriesInDiskOrder);
     }
 
     @Test
@@ -190,10 +191,11 @@ class SnapshotLimitsTest {
             disk.damage(segment.fileName(), content);
         }
         put(50, 51, 10);
-        CorruptionException damage = assertThrows(CorruptionException.class, snapshot::entries);
+        CorruptionException damage = assertThrows(CorruptionException.class, snapshot::entriesInDiskOrder);
         assertEquals(
                 damage.getMessage(),
-                assertThrows(CorruptionException.class, snapshot::keys).getMessage());
+                assertThrows(CorruptionException.class, snapshot::keysInDiskOrder)
+                        .getMessage());
     }
 
     private Snapshot snapshotOfMergedKeys() {
@@ -277,12 +279,12 @@ class SnapshotLimitsTest {
     }
 
     private static Cursor<byte[]> openAndForget(Stave store) {
-        return store.snapshot().keys();
+        return store.snapshot().keysInDiskOrder();
     }
 
     private static void openAndClose(Stave store) {
         store.snapshot().close();
-        assertFalse(store.snapshot().keys().next().length == 0);
+        assertFalse(store.snapshot().keysInDiskOrder().next().length == 0);
     }
 
     private @Nullable Snapshot toBeForgotten;
@@ -291,7 +293,7 @@ class SnapshotLimitsTest {
     void segmentsPinnedByLeakedSnapshotAreFreed() throws IOException {
         put(0, 100, 20_000);
         toBeForgotten = store.snapshot();
-        assertEquals(100, count(toBeForgotten.keys()));
+        assertEquals(100, count(toBeForgotten.keysInDiskOrder()));
         put(0, 100, 20_000);
         long before = segments();
         store.merge();

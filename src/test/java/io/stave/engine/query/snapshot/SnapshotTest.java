@@ -85,8 +85,8 @@ class SnapshotTest {
     }
 
     private static TreeSet<String> keys(Snapshot snapshot, String prefix) {
-        TreeSet<String> keys = new TreeSet<>(rest(snapshot.keys(key(prefix))));
-        assertEquals(keys, new TreeSet<>(rest(snapshot.entries(key(prefix)))));
+        TreeSet<String> keys = new TreeSet<>(rest(snapshot.keysInDiskOrder(key(prefix), Snapshot.Position.START)));
+        assertEquals(keys, new TreeSet<>(rest(snapshot.entriesInDiskOrder(key(prefix), Snapshot.Position.START))));
         return keys;
     }
 
@@ -95,12 +95,12 @@ class SnapshotTest {
         try (Snapshot snapshot = store.snapshot()) {
             store.put(key("later"), NONE);
             assertEquals(0, snapshot.version());
-            Cursor<byte[]> keys = snapshot.keys();
+            Cursor<byte[]> keys = snapshot.keysInDiskOrder();
             assertEquals(Position.START, keys.position());
             assertFalse(keys.hasNext());
             assertThrows(NoSuchElementException.class, keys::next);
             assertEquals(Position.START, keys.position());
-            assertFalse(snapshot.entries(NONE, keys.position()).hasNext());
+            assertFalse(snapshot.entriesInDiskOrder(NONE, keys.position()).hasNext());
         }
     }
 
@@ -134,7 +134,7 @@ class SnapshotTest {
 
     private static List<Entry> entries(Snapshot snapshot) {
         List<Entry> entries = new ArrayList<>();
-        snapshot.entries().forEachRemaining(entries::add);
+        snapshot.entriesInDiskOrder().forEachRemaining(entries::add);
         return entries;
     }
 
@@ -157,7 +157,7 @@ class SnapshotTest {
         store.put(key("a"), NONE);
         try (Snapshot snapshot = store.snapshot()) {
             byte[] prefix = key("a");
-            Cursor<byte[]> keys = snapshot.keys(prefix);
+            Cursor<byte[]> keys = snapshot.keysInDiskOrder(prefix, Snapshot.Position.START);
             Arrays.fill(prefix, (byte) 'b');
             assertTrue(keys.hasNext());
         }
@@ -172,10 +172,10 @@ class SnapshotTest {
         try (Snapshot snapshot = store.snapshot()) {
             fill(8);
             store.merge();
-            List<String> all = rest(snapshot.entries());
+            List<String> all = rest(snapshot.entriesInDiskOrder());
             assertEquals(19, all.size());
-            assertEquals(all, rest(snapshot.keys()), "keys come in the same order");
-            for (Iterator<?> walked : List.of(snapshot.entries(), snapshot.keys())) {
+            assertEquals(all, rest(snapshot.keysInDiskOrder()), "keys come in the same order");
+            for (Iterator<?> walked : List.of(snapshot.entriesInDiskOrder(), snapshot.keysInDiskOrder())) {
                 Cursor<?> cursor = (Cursor<?>) walked;
                 for (int i = 0; i <= all.size(); i++) {
                     List<String> expected = all.subList(i, all.size());
@@ -193,20 +193,20 @@ class SnapshotTest {
     private static void assertResumes(Snapshot snapshot, Position position, List<String> expected) {
         Position handed = Position.parse(position.toString());
         assertEquals(position, handed);
-        assertEquals(expected, rest(snapshot.entries(NONE, handed)));
-        assertEquals(expected, rest(snapshot.keys(NONE, position)));
+        assertEquals(expected, rest(snapshot.entriesInDiskOrder(NONE, handed)));
+        assertEquals(expected, rest(snapshot.keysInDiskOrder(NONE, position)));
     }
 
     @Test
     void cursorPositionOfAnotherSnapshotIsRejected() {
         fill(20);
         try (Snapshot snapshot = store.snapshot()) {
-            Cursor<byte[]> keys = snapshot.keys();
+            Cursor<byte[]> keys = snapshot.keysInDiskOrder();
             keys.next();
             Position here = keys.position();
             store.put(key("a"), NONE);
             try (Snapshot later = store.snapshot()) {
-                assertThrows(IllegalArgumentException.class, () -> later.keys(NONE, here));
+                assertThrows(IllegalArgumentException.class, () -> later.keysInDiskOrder(NONE, here));
             }
             List<Position> others = List.of(
                     new Position(here.version(), 99, here.offset()),
@@ -215,8 +215,12 @@ class SnapshotTest {
                     new Position(here.version(), 0, 0),
                     new Position(0, here.segmentId(), here.offset()));
             for (Position other : others) {
-                assertThrows(IllegalArgumentException.class, () -> snapshot.keys(NONE, other), other::toString);
-                assertThrows(IllegalArgumentException.class, () -> snapshot.entries(NONE, other), other::toString);
+                assertThrows(
+                        IllegalArgumentException.class, () -> snapshot.keysInDiskOrder(NONE, other), other::toString);
+                assertThrows(
+                        IllegalArgumentException.class,
+                        () -> snapshot.entriesInDiskOrder(NONE, other),
+                        other::toString);
             }
         }
     }
@@ -225,10 +229,10 @@ class SnapshotTest {
     void snapshotThrowsAfterClose() {
         fill(20);
         Snapshot snapshot = store.snapshot();
-        Cursor<Entry> fresh = snapshot.entries();
-        Cursor<Entry> begun = snapshot.entries();
+        Cursor<Entry> fresh = snapshot.entriesInDiskOrder();
+        Cursor<Entry> begun = snapshot.entriesInDiskOrder();
         begun.next();
-        Cursor<Entry> ahead = snapshot.entries();
+        Cursor<Entry> ahead = snapshot.entriesInDiskOrder();
         assertTrue(ahead.hasNext());
         snapshot.close();
         snapshot.close();
@@ -243,7 +247,7 @@ class SnapshotTest {
     void storeCloseInvalidatesSnapshots() {
         fill(20);
         Snapshot snapshot = store.snapshot();
-        Cursor<Entry> cursor = snapshot.entries();
+        Cursor<Entry> cursor = snapshot.entriesInDiskOrder();
         cursor.next();
         store.close();
         assertEquals(List.of(), disk.leaks());
@@ -255,9 +259,9 @@ class SnapshotTest {
 
     private static void assertEnded(Class<? extends Throwable> how, Snapshot snapshot, List<Cursor<Entry>> cursors) {
         List<Consumer<Snapshot>> calls = List.of(
-                Snapshot::keys,
-                Snapshot::entries,
-                s -> s.keys(NONE, Position.START),
+                Snapshot::keysInDiskOrder,
+                Snapshot::entriesInDiskOrder,
+                s -> s.keysInDiskOrder(NONE, Position.START),
                 Snapshot::pinnedBytes,
                 Snapshot::undoBytes);
         for (Consumer<Snapshot> call : calls) {
@@ -276,14 +280,14 @@ class SnapshotTest {
         fill(20);
         try (Snapshot snapshot = store.snapshot()) {
             List<String> before = disk.leaks();
-            Cursor<Entry> cursor = snapshot.entries();
+            Cursor<Entry> cursor = snapshot.entriesInDiskOrder();
             cursor.next();
             assertEquals(before.size() + 1, disk.leaks().size());
             cursor.close();
             cursor.close();
             assertEquals(before, disk.leaks());
             assertThrows(SnapshotClosedException.class, cursor::hasNext);
-            assertEquals(20, rest(snapshot.entries()).size());
+            assertEquals(20, rest(snapshot.entriesInDiskOrder()).size());
             assertEquals(before, disk.leaks(), "an exhausted cursor holds no file");
         }
     }
@@ -353,8 +357,10 @@ class SnapshotTest {
             assertFalse(store.merge().isEmpty());
             assertEquals(0, store.stats().keys());
             assertEquals(new TreeSet<>(List.of("never", "soon")), keys(snapshot, ""));
-            snapshot.entries(key("soon")).forEachRemaining(e -> assertEquals(Instant.ofEpochMilli(1001), e.expiry()));
-            snapshot.entries(key("never")).forEachRemaining(e -> assertNull(e.expiry()));
+            snapshot.entriesInDiskOrder(key("soon"), Snapshot.Position.START)
+                    .forEachRemaining(e -> assertEquals(Instant.ofEpochMilli(1001), e.expiry()));
+            snapshot.entriesInDiskOrder(key("never"), Snapshot.Position.START)
+                    .forEachRemaining(e -> assertNull(e.expiry()));
             try (Snapshot later = store.snapshot()) {
                 assertEquals(new TreeSet<>(), keys(later, ""));
             }
