@@ -313,7 +313,7 @@ public final class SimulatedDirectory implements StoreDirectory {
         }
         refuseOnWindows(length < present && !node.mappings.isEmpty(), name);
         for (SimulatedMapping mapping : node.mappings) {
-            if (mapping.length() > length) {
+            if (mapping.reachableEnd() > length) {
                 throw new IllegalStateException("truncating " + name + " to " + length + " under a " + mapping);
             }
         }

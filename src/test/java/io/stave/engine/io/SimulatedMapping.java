@@ -20,7 +20,8 @@ final class SimulatedMapping implements Mapping {
     private final int start;
     private final byte[] bytes;
     private volatile @Nullable ByteBuffer buffer;
-    private int lent; // guarded by the directory
+    private int lent;
+private int lentEnd; // guarded by the directory
 
     /** Requires the directory's lock. */
     SimulatedMapping(SimulatedDirectory directory, SimulatedDisk.Node node, String name, int start, int length) {
@@ -67,6 +68,7 @@ final class SimulatedMapping implements Mapping {
         synchronized (directory) {
             ByteBuffer part = buffer().slice(offset, length);
             lent++;
+lentEnd = Math.max(lentEnd, offset + length);
             return part;
         }
     }
@@ -87,6 +89,11 @@ final class SimulatedMapping implements Mapping {
                 freeIfUnused();
             }
         }
+    }
+
+    /** The end of what can still be read. After a release, that is only what is on loan. */
+    int reachableEnd() {
+        return buffer == null ? lentEnd : length();
     }
 
     private void freeIfUnused() {
