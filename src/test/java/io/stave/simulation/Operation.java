@@ -27,6 +27,8 @@ enum Operation {
     DROP(60, 8, Writes::drop),
     MANY_DROPS(10, 1, Writes::manyDrops),
     DELETE_RANGE(30, 2, Writes::deleteRange),
+    CACHE(20, 1, YoungData::cache),
+    LOG(10, 1, YoungData::log),
     UPLOAD(25, 5, (run, dice) -> run.uploads.use(dice)),
     HANDLE(40, 10, (run, dice) -> run.handles.use(dice)),
 

@@ -245,8 +245,11 @@ final class Promises {
         seen.check(Window.of(run.history.current(), 0, run.millis())); // with expired keys that wait for a sweep
         MergePolicy policy = run.host.options().mergePolicy();
         long kept = stats.space().diskBytes() - stats.space().deadBytes();
-        long allowed = (long) (kept * policy.deadRatio() / (1 - policy.deadRatio())) + longestSegment(stats);
-        if (policy.isAutomatic() && run.configuration.expiringPercent() == 0) {
+        // Merges may wait for records to expire, and a sweep may just have found another segment of them.
+        boolean expires = run.configuration.expiringPercent() > 0;
+        double ratio = expires ? policy.maxDeadRatio() : policy.deadRatio();
+        long allowed = (long) (kept * ratio / (1 - ratio)) + (expires ? 3 : 1) * longestSegment(stats);
+        if (policy.isAutomatic() && !(expires && stats.merges().running())) {
             assertTrue(
                     stats.space().deadBytes() <= allowed, () -> "garbage stays: " + stats.space() + stats.segments());
         }

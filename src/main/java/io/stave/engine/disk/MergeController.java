@@ -59,6 +59,9 @@ public final class MergeController {
     /** Writers recount the garbage each time they have appended 1/N of the distance between the upper marks. */
     private static final int RECOUNTS_PER_STEP = 32;
 
+    /** Merges put off garbage for this share of the way from the low mark to the full one. */
+    private static final double MAX_POSTPONED_URGENCY = 0.6;
+
     /** What limits the speed of a round. */
     public enum Priority {
         /** Paced by the garbage. */
@@ -232,6 +235,17 @@ public final class MergeController {
     public boolean isBehind() {
         Level level = level();
         return throttling() || level.garbage >= level.marks.full();
+    }
+
+    /**
+     * Whether merges may put off garbage that is due. That ends well before the full mark, so that a round has started
+     * by then, and at a limit that the user has set.
+     */
+    public boolean mayPostpone() {
+        Level level = level();
+        long garbage = level.garbage + level.dueTombstones;
+        double maxUrgency = policy.deadRatio() < policy.maxDeadRatio() ? MAX_POSTPONED_URGENCY : 0;
+        return garbage < policy.deadBytes() && level.marks.urgency(garbage) <= maxUrgency;
     }
 
     /** The most recent wait of a group in nanoseconds, or 0 if throttling has ended. */

@@ -129,17 +129,17 @@ public final class HintProducer {
     /**
      * Writes the hint of a segment that is being sealed.
      *
-     * @param bytes an upper bound on the hint's size
      * @param dropRecords the number of its records that belong to no key
      */
-    void make(ListedSegment sealed, long bytes, long dropRecords) {
+    void make(ListedSegment sealed, Segment segment, long dropRecords) {
+        long bytes = segment.hint().pendingBytes();
         try (HintBuffer noted = take(sealed.id())) {
             // Sequences in the log are consecutive.
             long records = sealed.maxSequence() - sealed.minSequence() + 1 - dropRecords;
             attempt(() -> space.writeHint(sealed.id(), bytes, false, () -> {
                 SharedHeap.Lease heap = awaitHeap(bytes, records);
                 try (heap) {
-                    builder.buildOfLog(sealed, records, noted);
+                    builder.buildOfLog(sealed, records, noted, segment.wasSwept());
                 }
             }));
         }

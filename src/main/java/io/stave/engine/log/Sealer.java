@@ -154,10 +154,7 @@ public final class Sealer {
 
     private void seal(SegmentAppender appender, ListedSegment entry) throws ForceFailedException {
         boolean hasZeros = unmapZeros(appender); // first, so that its readers leave during the fsyncs
-        hints.make(
-                entry,
-                appender.segment().hint().pendingBytes(),
-                appender.drops().records());
+        hints.make(entry, appender.segment(), appender.drops().records());
         manifestEditor.seal(entry, appender.drops());
         appender.segment().seal(entry.digest());
         if (hasZeros) {

@@ -60,6 +60,7 @@ public final class BackgroundMerge {
     private final Merger merger;
     private final MergeInputs inputs;
     private final MergeController controller;
+    private final ExpiryWait expiryWait;
     private final MergePolicy policy;
     private final NanoClock clock;
     private final InstantSource wallClock;
@@ -128,6 +129,7 @@ public final class BackgroundMerge {
         this.merger = merger;
         this.inputs = inputs;
         this.controller = controller;
+        this.expiryWait = new ExpiryWait(store, controller);
         this.policy = store.options.mergePolicy();
         this.clock = store.settings.clock();
         this.wallClock = store.options.clock();
@@ -157,7 +159,7 @@ public final class BackgroundMerge {
     /** Whether there is garbage to reclaim. The keydir must be loaded. Thread-safe. */
     boolean isDue() throws IOException {
         return mayPlan()
-                && !inputs.forGarbage(policy, store.space.mergeRoom(), id -> null)
+                && !inputs.forGarbage(policy, store.space.mergeRoom(), id -> null, Set.of())
                         .isEmpty();
     }
 
@@ -365,7 +367,7 @@ public final class BackgroundMerge {
             TemporaryExclusion refusal = exclusions.get(id);
             return refusal == null || refusal.until - now <= 0 ? null : refusal.reason;
         };
-        MergePlan plan = inputs.forGarbage(policy, room, refused);
+        MergePlan plan = expiryWait.plan(room.pressure(), waiting -> inputs.forGarbage(policy, room, refused, waiting));
         // No open should wait for a whole store to be compressed or decompressed.
         MergePlan conversion = plan.isEmpty() && !catchingUp ? inputs.forConversion(room, refused) : plan;
         converting = plan.isEmpty() && !conversion.isEmpty();

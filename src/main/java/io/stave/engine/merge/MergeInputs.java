@@ -77,12 +77,15 @@ public final class MergeInputs {
      * Plans a background round that reclaims garbage or combines small segments.
      *
      * @param refused returns why a segment is currently excluded, or null
+     * @param waiting see {@link ExpiryWait}
      */
-    MergePlan forGarbage(MergePolicy policy, MergeRoom room, LongFunction<@Nullable String> refused) {
+    MergePlan forGarbage(
+            MergePolicy policy, MergeRoom room, LongFunction<@Nullable String> refused, Set<Long> waiting) {
         return MergePicker.background(
                 candidates(retainAfter(room.pressure()), refused),
                 new MergePicker.Parameters(
-                        policy, sizing.minGarbage(), sizing.now(), room.forCopies(), room.pressure()));
+                        policy, sizing.minGarbage(), sizing.now(), room.forCopies(), room.pressure()),
+                waiting);
     }
 
     /** Plans a background round that compresses or decompresses about one segment, within half of the free space. */

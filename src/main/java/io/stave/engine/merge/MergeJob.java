@@ -137,19 +137,47 @@ final class MergeJob {
                 for (int i : copyOrder(group)) {
                     starts[i] = start;
                     start += inputs.get(i).length();
-                    SurvivorSelector selector =
-                            new SurvivorSelector(context, progress, batch, room, inputs.get(i), i, group.trainedOn());
-                    selector.run(window);
-                    progress.plan(selector.work() - work[i]);
+                    Segment input = inputs.get(i);
+                    long done = !group.hasSamples(input) && leavesNothing(input)
+                            ? skip(input)
+                            : select(
+                                    new SurvivorSelector(context, progress, batch, room, input, i, group.trainedOn()),
+                                    window);
+                    progress.plan(done - work[i]);
                     unselectedBytes -= bytes[i];
-                    inputRecords += selector.records();
-                    inputTombstones += selector.tombstones();
                 }
                 copyBatch(group, recoder);
             }
             finishOutput();
         }
         progress.reportBytes();
+    }
+
+    /**
+     * Whether an input's counters prove that none of its records survives (I6, I7). Each was then replaced by a newer
+     * one, was dropped, or has expired without shadowing anything.
+     */
+    private boolean leavesNothing(Segment input) {
+        if (!input.isFullyTracked() || input.liveBytes() != 0 || input.tombstoneBytes() != 0) {
+            return false;
+        }
+        long expired = input.newestExpired(); // after the live bytes, which a sweep lowers last
+        return expired <= context.retainAfter() && rule.precedesAll(expired);
+    }
+
+    // These two return the work that an input takes.
+
+    private long skip(Segment input) {
+        inputRecords += input.maxSequence() - input.minSequence() + 1;
+        newestDropped = Math.max(newestDropped, input.newestExpired());
+        return 0;
+    }
+
+    private long select(SurvivorSelector selector, FileWindow window) throws IOException {
+        selector.run(window);
+        inputRecords += selector.records();
+        inputTombstones += selector.tombstones();
+        return selector.work();
     }
 
     /** The samples of a new dictionary come first, for its origin. Then the order is by age. */

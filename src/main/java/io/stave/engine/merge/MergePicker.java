@@ -191,8 +191,11 @@ public final class MergePicker {
         return merged.containsAll(shadowed) && (candidate.tombstones != Tombstones.NEEDED || !shadowed.isEmpty());
     }
 
-    /** Plans the next background round, which is empty if nothing is worth merging. Segments are ordered by id. */
-    static MergePlan background(List<Candidate> segments, Parameters limits) {
+    /**
+     * Plans the next background round, which is empty if nothing is worth merging. Segments are ordered by id. The
+     * garbage of those that are {@code waiting} does not count.
+     */
+    static MergePlan background(List<Candidate> segments, Parameters limits, Set<Long> waiting) {
         MergePicker picker = new MergePicker(
                 segments, one -> one.stats.state() == SegmentStats.State.SEALED ? one.refused : "not sealed yet");
         long total = 0;
@@ -203,7 +206,10 @@ public final class MergePicker {
         }
         boolean tombstonesCount = due * MIN_RATIO_DIVISOR > total * limits.policy.deadRatio();
         List<Input> inputs = picker.inputs(candidate -> tombstonesCount && candidate.tombstones == Tombstones.DUE);
-        List<Input> round = forGarbage(wanted(inputs, total, limits), limits);
+        List<Input> ready = inputs.stream()
+                .filter(input -> !waiting.contains(input.candidate.id()))
+                .toList();
+        List<Input> round = forGarbage(wanted(ready, total, limits), limits);
         round = round.isEmpty() ? small(inputs, limits) : round;
         return picker.plan(inputs, round, Math.max(0, round.size() - 1L) * SegmentHeader.LENGTH);
     }

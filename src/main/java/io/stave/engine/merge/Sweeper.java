@@ -32,9 +32,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>There are no per-key timers. Each segment tracks its earliest expiry, and once that passes, its hint is scanned,
  * or the segment itself if it has no hint. The scan also schedules the next sweep, for when another 1/16 of the
- * segment, or all that remains, will have expired. A sealed segment is thus scanned about 17 times, regardless of its
- * key count, and each key is looked up once. An unsealed segment can still grow, so it is scanned whenever something
- * has expired, using at most 1% of a thread's time.
+ * segment, or all that remains, will have expired. A sealed segment is thus scanned at most about 17 times, and only
+ * once if its records expire within a second or two of each other. Each key is looked up once. An unsealed segment can
+ * still grow, so it is scanned whenever something has expired, using at most 1% of a thread's time.
  *
  * <p>Sweeps run one at a time, concurrently with everything else. A key is removed only if the keydir still points to
  * the expired record, so a newer put survives. If a merge copies the record meanwhile, the copy is garbage in its new
@@ -44,6 +44,11 @@ public final class Sweeper {
 
     /** A sealed segment is swept each time another 1/N of it has expired. */
     private static final int PARTS = 16;
+
+    /** A sweep waits for further expiries, by a millisecond for this many bytes of its segment. */
+    private static final int GRACE_BYTES = 4 << 10;
+
+    private static final long MAX_GRACE_MILLIS = 2000;
 
     /** The delay before an unreadable segment is retried. */
     private static final long RETRY_MILLIS = TimeUnit.HOURS.toMillis(1);
@@ -90,7 +95,7 @@ public final class Sweeper {
             for (Segment segment : store.segments.list()) {
                 if (segment.state() != Segment.State.SEALED) {
                     unsealed.add(segment);
-                } else if (segment.sweepDue() <= now) {
+                } else if (due(segment) <= now) {
                     sweep(segment, now);
                 }
             }
@@ -146,12 +151,17 @@ public final class Sweeper {
         long unsealedNext = left <= 0 ? now : now + 1 + TimeUnit.NANOSECONDS.toMillis(left);
         for (Segment segment : store.segments.list()) {
             if (segment.state() == Segment.State.SEALED) {
-                next = Math.min(next, segment.sweepDue());
+                next = Math.min(next, due(segment));
             } else if (segment.earliestExpiry() != Segment.NO_EXPIRY) {
                 next = Math.min(next, Math.max(segment.earliestExpiry(), unsealedNext));
             }
         }
         return next;
+    }
+
+    /** On a tight disk, garbage must be found at once. */
+    private long due(Segment sealed) {
+        return sealed.sweepDue(store.space.tight() ? 0 : Math.min(MAX_GRACE_MILLIS, sealed.length() / GRACE_BYTES));
     }
 
     private void sweep(Segment segment, long now) {
@@ -223,6 +233,7 @@ public final class Sweeper {
                 expired.add(entry, segment.handle());
             } else {
                 earliest = Math.min(earliest, expiry);
+                segment.noteLateExpiry(expiry);
                 later.add(saturated(expiry - now), entry.length());
             }
         }

@@ -48,6 +48,11 @@ final class TombstoneRule {
         return tombstones * ((long) PROBE * others.size() + SEARCH);
     }
 
+    /** Whether a record with this sequence is older than all that stay, and so shadows nothing. */
+    boolean precedesAll(long sequence) {
+        return others.stream().allMatch(other -> other.minSequence() >= sequence);
+    }
+
     /** Returns those of the {@code tombstones}, which are indexes into the batch, that shadow nothing. */
     BitSet droppable(HintBatch batch, BitSet tombstones) {
         BitSet droppable = (BitSet) tombstones.clone();

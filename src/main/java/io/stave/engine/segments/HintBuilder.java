@@ -138,10 +138,11 @@ public final class HintBuilder {
      * Writes the hint of a log segment with {@code records} records. Skips the first pass if {@code buffer} already
      * knows every superseded record.
      *
+     * @param swept whether any of its keys has left the keydir without a write
      * @throws IOException on failure, including lack of memory
      */
-    public void buildOfLog(ListedSegment sealed, long records, HintBuffer buffer) throws IOException {
-        if (!buffer.holdsAll(records) || !buffer.onlyPermanentPuts()) {
+    public void buildOfLog(ListedSegment sealed, long records, HintBuffer buffer, boolean swept) throws IOException {
+        if (!buffer.holdsAll(records) || !buffer.onlyPuts() || swept) {
             build(sealed, records, buffer);
             return;
         }

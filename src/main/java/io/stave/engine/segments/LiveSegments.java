@@ -140,14 +140,6 @@ public final class LiveSegments {
         }
     }
 
-    /** Like {@link #removeLive}, for a record that has expired. */
-    public void expired(Location location) {
-        Segment segment = get(location.segment);
-        if (segment != null) {
-            segment.expired(location.length);
-        }
-    }
-
     /** The segments that make up the store, ordered by id. */
     public List<Segment> list() {
         return state.listed;

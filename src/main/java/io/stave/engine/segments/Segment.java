@@ -67,6 +67,9 @@ public final class Segment implements SegmentSource {
     private final AtomicLong expiredBytes = new AtomicLong();
     private final AtomicLong earliestExpiry = new AtomicLong(NO_EXPIRY);
     private final AtomicLong minExpiry = new AtomicLong(NO_EXPIRY);
+    private volatile long maxExpiry = Long.MIN_VALUE;
+    private volatile long newestExpired = -1;
+    private volatile boolean fullyTracked;
     private volatile long sweepNotBefore = Long.MIN_VALUE;
 
     private Segment(StoreDirectory directory, StoreId storeId, long id, Mapping mapping) {
@@ -81,6 +84,7 @@ public final class Segment implements SegmentSource {
     static Segment active(StoreDirectory directory, StoreId storeId, long id, Mapping mapping, long baseSequence) {
         Segment segment = new Segment(directory, storeId, id, mapping);
         segment.length = SegmentHeader.LENGTH;
+        segment.fullyTracked = true;
         segment.begin(baseSequence);
         return segment;
     }
@@ -295,12 +299,6 @@ public final class Segment implements SegmentSource {
         return expiredBytes.get();
     }
 
-    /** Accounts for an expired record that was removed from the keydir. */
-    public void expired(int recordLength) {
-        removeLive(recordLength);
-        addExpired(recordLength);
-    }
-
     public void addExpired(long bytes) {
         expiredBytes.addAndGet(bytes);
     }
@@ -332,9 +330,53 @@ public final class Segment implements SegmentSource {
         return earliestExpiry.get();
     }
 
-    /** When this segment is next worth sweeping, in epoch milliseconds, or {@link #NO_EXPIRY} for never. */
-    public long sweepDue() {
-        return Math.max(sweepNotBefore, earliestExpiry.get());
+    /**
+     * When this segment is next worth sweeping, in epoch milliseconds, or {@link #NO_EXPIRY} for never.
+     *
+     * @param graceMillis how long the first expired record may wait for later ones
+     */
+    public long sweepDue(long graceMillis) {
+        long earliest = earliestExpiry.get();
+        long graceEnds = earliest > NO_EXPIRY - graceMillis ? earliest : earliest + graceMillis;
+        return Math.max(Math.max(sweepNotBefore, earliest), Math.min(graceEnds, maxExpiry));
+    }
+
+    /** Records that a record expires this late. It only schedules sweeps, so a race is harmless. */
+    public void noteLateExpiry(long expiry) {
+        if (expiry > maxExpiry) {
+            maxExpiry = expiry;
+        }
+    }
+
+    /**
+     * Called under the publication lock, before a key of this segment leaves the keydir without a write.
+     *
+     * @param expiredSequence the sequence of its record if that has expired, or 0 if it was dropped
+     */
+    public void sweeping(long expiredSequence) {
+        if (expiredSequence > newestExpired) {
+            newestExpired = expiredSequence;
+        }
+    }
+
+    /** Whether {@link #sweeping} has been called. */
+    public boolean wasSwept() {
+        return newestExpired >= 0;
+    }
+
+    /** The highest sequence of the records that were swept as expired, or 0. */
+    public long newestExpired() {
+        return Math.max(0, newestExpired);
+    }
+
+    /** Whether this process has appended every record, and published it to a complete keydir. */
+    public boolean isFullyTracked() {
+        return fullyTracked;
+    }
+
+    /** Records that a record is published to a keydir that is still loading. */
+    public void publishedDuringLoad() {
+        fullyTracked = false;
     }
 
     /** Starts a sweep, which will see every expiry registered so far. Returns the previous {@link #earliestExpiry}. */

@@ -42,7 +42,7 @@ public final class OpenTransaction implements Attempt.Handle<ReadView, WriteOpti
     }
 
     @Override
-    public Attempt<ReadView, WriteOptions> attempt() {
+    public TransactionAttempt attempt() {
         return attempt;
     }
 

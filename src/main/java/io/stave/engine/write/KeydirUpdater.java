@@ -13,7 +13,6 @@ import io.stave.engine.segments.ReaderEpoch;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.storage.Publication;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -92,6 +91,9 @@ public final class KeydirUpdater {
 
     /** Starts to publish a group, which is the last in {@code segment}. */
     void publishing(GroupRecords group, Segment segment) {
+        if (loading) {
+            segment.publishedDuringLoad();
+        }
         publication.begin(group.lastSequence(), segment);
         listener.publishing(group);
     }
@@ -142,6 +144,7 @@ public final class KeydirUpdater {
             removePrevious(blob);
         }
         if (expiry != RecordFormat.NO_EXPIRY) {
+            segment.noteLateExpiry(expiry);
             firstExpires |= segment.registerExpiry(expiry);
         }
     }
@@ -218,19 +221,24 @@ public final class KeydirUpdater {
 
     /** Removes an expired key if it still has this record, and returns whether it did. Thread-safe. */
     public boolean expire(long high, int low, Key key, Location at, long sequence) {
-        return sweep(high, low, key, at, sequence, segments::expired);
+        return sweep(high, low, key, at, sequence, true);
     }
 
     /** Like {@link #expire}, for a key that a silent drop hides. Its record becomes plain garbage. */
     public void release(long high, int low, Key key, Location at, long sequence) {
-        boolean unused = sweep(high, low, key, at, sequence, segments::removeLive);
+        boolean unused = sweep(high, low, key, at, sequence, false);
     }
 
-    private boolean sweep(long high, int low, Key key, Location at, long sequence, Consumer<Location> account) {
+    private boolean sweep(long high, int low, Key key, Location at, long sequence, boolean expired) {
+        Segment segment = segments.get(at.segment);
+        if (segment == null) {
+            return false; // merged, so the keydir no longer points to it
+        }
         Location removed = new Location();
         boolean swept;
         lock.lock();
         try {
+            segment.sweeping(expired ? sequence : 0);
             listener.expiring(high, low, key, at, sequence);
             swept = keydir.removeIf(high, low, key, at.segment, at.offset, removed);
             if (swept) {
@@ -240,7 +248,8 @@ public final class KeydirUpdater {
             lock.unlock();
         }
         if (swept) {
-            account.accept(removed);
+            segment.removeLive(removed.length);
+            segment.addExpired(expired ? removed.length : 0);
             if (refersToBlob(removed)) {
                 blobs.release(removed, null);
             }

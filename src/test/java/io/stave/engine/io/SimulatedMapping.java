@@ -21,7 +21,7 @@ final class SimulatedMapping implements Mapping {
     private final byte[] bytes;
     private volatile @Nullable ByteBuffer buffer;
     private int lent;
-private int lentEnd; // guarded by the directory
+    private int lentEnd; // guarded by the directory
 
     /** Requires the directory's lock. */
     SimulatedMapping(SimulatedDirectory directory, SimulatedDisk.Node node, String name, int start, int length) {
@@ -68,7 +68,7 @@ private int lentEnd; // guarded by the directory
         synchronized (directory) {
             ByteBuffer part = buffer().slice(offset, length);
             lent++;
-lentEnd = Math.max(lentEnd, offset + length);
+            lentEnd = Math.max(lentEnd, offset + length);
             return part;
         }
     }

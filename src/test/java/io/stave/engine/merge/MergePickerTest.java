@@ -15,6 +15,7 @@ import io.stave.engine.merge.MergePicker.Tombstones;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -73,7 +74,8 @@ class MergePickerTest {
     }
 
     private static MergePlan next(MergePolicy policy, Candidate... segments) {
-        return MergePicker.background(List.of(segments), new Parameters(policy, 0, LENGTH, 1L << 40, Level.AMPLE));
+        return MergePicker.background(
+                List.of(segments), new Parameters(policy, 0, LENGTH, 1L << 40, Level.AMPLE), Set.of());
     }
 
     private static String reason(MergePlan plan, long id) {
@@ -137,7 +139,8 @@ class MergePickerTest {
         assertEquals(List.of(1L), next(POLICY, segments).segmentIds());
         Parameters lowDisk = new Parameters(POLICY, 0, LENGTH, 1 << 20, Level.LOW);
         assertEquals(
-                List.of(3L), MergePicker.background(List.of(segments), lowDisk).segmentIds());
+                List.of(3L),
+                MergePicker.background(List.of(segments), lowDisk, Set.of()).segmentIds());
     }
 
     @Test
@@ -221,12 +224,15 @@ class MergePickerTest {
         Parameters parameters = new Parameters(POLICY, 0, length, 1L << 40, Level.AMPLE);
         Candidate[] many = new Candidate[1_001];
         Arrays.setAll(many, i -> segment(i + 1, length / 5, 0));
-        assertTrue(MergePicker.background(List.of(many).subList(1, 1_001), parameters)
+        assertTrue(MergePicker.background(List.of(many).subList(1, 1_001), parameters, Set.of())
                 .isEmpty());
         assertEquals(
-                5, MergePicker.background(List.of(many), parameters).inputs().size());
+                5,
+                MergePicker.background(List.of(many), parameters, Set.of())
+                        .inputs()
+                        .size());
         Arrays.setAll(many, i -> segment(i + 1, length / 4, 0));
-        assertTrue(MergePicker.background(List.of(many), parameters).isEmpty());
+        assertTrue(MergePicker.background(List.of(many), parameters, Set.of()).isEmpty());
     }
 
     @Test
@@ -234,27 +240,32 @@ class MergePickerTest {
         Candidate[] early = new Candidate[12];
         Arrays.setAll(early, i -> segment(i + 1, (1 << 20) - 1000, 0));
         Parameters parameters = new Parameters(POLICY, 0, 60 << 20, 1L << 40, Level.AMPLE);
-        assertTrue(MergePicker.background(List.of(early), parameters).isEmpty());
+        assertTrue(MergePicker.background(List.of(early), parameters, Set.of()).isEmpty());
         Parameters larger = new Parameters(POLICY, 0, 256 << 20, 1L << 40, Level.AMPLE);
-        assertEquals(12, MergePicker.background(List.of(early), larger).inputs().size());
+        assertEquals(
+                12,
+                MergePicker.background(List.of(early), larger, Set.of())
+                        .inputs()
+                        .size());
     }
 
     @Test
     void nearlyFullDiskLowersTheMergeThresholds() {
         Candidate[] segments = {segment(1, 9000, 900), segment(2, 9500, 400)};
         assertTrue(next(POLICY, segments).isEmpty());
-        MergePlan urgent =
-                MergePicker.background(List.of(segments), new Parameters(POLICY, 0, LENGTH, 1 << 20, Level.LOW));
+        MergePlan urgent = MergePicker.background(
+                List.of(segments), new Parameters(POLICY, 0, LENGTH, 1 << 20, Level.LOW), Set.of());
         assertEquals(List.of(1L), urgent.segmentIds());
     }
 
     @Test
     void anyGarbageIsMergedWhenDiskIsTooFullForDeletes() {
         Candidate[] segments = {segment(1, 9000, 12), segment(2, 9500, 0)};
-        assertTrue(MergePicker.background(List.of(segments), new Parameters(POLICY, 0, LENGTH, 1 << 20, Level.LOW))
+        assertTrue(MergePicker.background(
+                        List.of(segments), new Parameters(POLICY, 0, LENGTH, 1 << 20, Level.LOW), Set.of())
                 .isEmpty());
-        MergePlan plan =
-                MergePicker.background(List.of(segments), new Parameters(POLICY, 0, LENGTH, 1 << 20, Level.EXHAUSTED));
+        MergePlan plan = MergePicker.background(
+                List.of(segments), new Parameters(POLICY, 0, LENGTH, 1 << 20, Level.EXHAUSTED), Set.of());
         assertEquals(List.of(1L), plan.segmentIds());
     }
 
@@ -265,9 +276,12 @@ class MergePickerTest {
         assertEquals(2, next(POLICY, segments).inputs().size());
         Parameters tight = new Parameters(POLICY, 0, LENGTH, 3100, Level.LOW);
         assertEquals(
-                1, MergePicker.background(List.of(segments), tight).inputs().size());
+                1,
+                MergePicker.background(List.of(segments), tight, Set.of())
+                        .inputs()
+                        .size());
         Parameters tighter = new Parameters(POLICY, 0, LENGTH, 2800, Level.LOW);
-        assertTrue(MergePicker.background(List.of(segments), tighter).isEmpty());
+        assertTrue(MergePicker.background(List.of(segments), tighter, Set.of()).isEmpty());
     }
 
     @Test
@@ -276,12 +290,13 @@ class MergePickerTest {
         assertEquals(1, next(POLICY, segments).segmentIds().get(0));
         Parameters tight = new Parameters(POLICY, 0, LENGTH, 4000, Level.LOW);
         assertEquals(
-                List.of(2L), MergePicker.background(List.of(segments), tight).segmentIds());
+                List.of(2L),
+                MergePicker.background(List.of(segments), tight, Set.of()).segmentIds());
         Parameters none = new Parameters(POLICY, 0, LENGTH, 0, Level.LOW);
-        assertTrue(MergePicker.background(List.of(segments), none).isEmpty());
+        assertTrue(MergePicker.background(List.of(segments), none, Set.of()).isEmpty());
         assertEquals(
                 List.of(3L),
-                MergePicker.background(List.of(segments[0], segments[1], segment(3, 0, 5000)), none)
+                MergePicker.background(List.of(segments[0], segments[1], segment(3, 0, 5000)), none, Set.of())
                         .segmentIds(),
                 "a segment without live data needs no space to merge");
     }
@@ -311,9 +326,9 @@ class MergePickerTest {
     private static void simulateMerges(
             List<Candidate> segments, Parameters parameters, SplittableRandom random, int seed) {
         int rounds = 0;
-        for (MergePlan plan = MergePicker.background(segments, parameters);
+        for (MergePlan plan = MergePicker.background(segments, parameters, Set.of());
                 !plan.isEmpty();
-                plan = MergePicker.background(segments, parameters)) {
+                plan = MergePicker.background(segments, parameters, Set.of())) {
             assertTrue(plan.reclaimableBytes() > 0, "seed " + seed);
             assertEquals(segments.size(), plan.inputs().size() + plan.excluded().size());
             assertTrue(++rounds < 500, "seed " + seed + " does not terminate");

@@ -220,12 +220,12 @@ class HintBuilderTest {
         note(hintBuffer, 1, 3, third, 22, "a");
         hintBuffer.supersede(64);
         directory.delete(HintFile.name(1));
-        new HintBuilder(directory, HASH).buildOfLog(file.sealed(), 3, hintBuffer);
+        new HintBuilder(directory, HASH).buildOfLog(file.sealed(), 3, hintBuffer, false);
         assertArrayEquals(expected, directory.content(HintFile.name(1)));
         hintBuffer.close();
         hintBuffer.supersede(86);
         directory.delete(HintFile.name(1));
-        new HintBuilder(directory, HASH).buildOfLog(file.sealed(), 3, hintBuffer);
+        new HintBuilder(directory, HASH).buildOfLog(file.sealed(), 3, hintBuffer, false);
         assertArrayEquals(expected, directory.content(HintFile.name(1)));
         assertEquals(List.of(), directory.leaks());
     }
@@ -250,7 +250,7 @@ class HintBuilderTest {
                     0,
                     1));
             hintBuffer.add(new TestEntry(RecordKind.PUT, 0, 2, second, 22, 0, ByteBuffer.wrap(key), 0, 1));
-            new HintBuilder(directory, HASH).buildOfLog(file.sealed(), 2, hintBuffer);
+            new HintBuilder(directory, HASH).buildOfLog(file.sealed(), 2, hintBuffer, expires);
             assertEquals(Map.of("a", "2 at " + second + ", 22"), entries(file.sealed()), "expires: " + expires);
             directory.delete(HintFile.name(1));
             hintBuffer.close();

@@ -35,7 +35,7 @@ public final class HintBuffer implements Closeable {
     private final ChunkList superseded = new ChunkList();
     private int pieces;
     private long count;
-    private boolean onlyPermanentPuts = true;
+    private boolean onlyPuts = true;
     private boolean discarded;
 
     /** A chunk of memory and its used length. */
@@ -105,7 +105,7 @@ public final class HintBuffer implements Closeable {
             Chunk last = entries.last;
             HintFormat.putEntry(last.bytes, last.end, entry);
             last.end += length;
-            onlyPermanentPuts &= !entry.hasExpiry() && entry.isPut();
+            onlyPuts &= entry.isPut();
             count++;
         }
     }
@@ -132,12 +132,12 @@ public final class HintBuffer implements Closeable {
     }
 
     /**
-     * Whether all entries are puts without an expiry. In that case {@link #supersede} has seen every superseded record,
-     * because each put gets the previous location from the keydir. After a delete or an expiry the keydir has no
-     * location to return.
+     * Whether all entries are puts. Unless keys were swept, {@link #supersede} has then seen every superseded record,
+     * because each put gets the previous location from the keydir. After a delete or a sweep the keydir has no location
+     * to return.
      */
-    public boolean onlyPermanentPuts() {
-        return onlyPermanentPuts;
+    public boolean onlyPuts() {
+        return onlyPuts;
     }
 
     /** Visits the offsets of superseded records. */

@@ -87,7 +87,18 @@ public final class HintSorter {
         }
         int common = commonPrefixLength();
         load(0, count, common);
-        sort(0, count, common);
+        if (!isAscending()) { // as the keys of a log or a time series are
+            sort(0, count, common);
+        }
+    }
+
+    private boolean isAscending() {
+        for (int i = 1; i < count; i++) {
+            if (words[i - 1] >= words[i]) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** Returns the length of the prefix shared by all keys, which comparisons can skip. */
