@@ -29,6 +29,7 @@ public final class Bench {
                                               3 minutes with --rounds=1; --keys= is the number of orders and counters
             ./bench first-minute [options]    pages of orders after a restart against SQLite, with a chart: 7 minutes
             ./bench replica [options]         log truncation, checkpoints and a drop against RocksDB: 5 minutes
+            ./bench young-data [options]      a cache and a truncated log against RocksDB: 7 minutes; needs an idle disk
             ./bench accelerators              each accelerator of the engine off and on: two minutes; needs Linux
             ./bench kafka [RECORDS [NAME]]    the stores of Kafka Streams against its RocksDB: 8 minutes
             ./bench report [RUN.json [DOCS]]  the pages and charts from saved results, by default the published ones
@@ -69,6 +70,7 @@ public final class Bench {
                 case "applications" -> ApplicationBench.run(Arguments.applications(rest));
                 case "first-minute" -> ApplicationBench.runFirstMinute(Arguments.applications(rest));
                 case "replica" -> ApplicationBench.runReplica(Arguments.applications(rest));
+                case "young-data" -> ApplicationBench.runYoungData(Arguments.applications(rest));
                 case "accelerators" -> AcceleratorBench.main(new String[0]);
                 case "report" -> report(rest);
                 default -> fail(USAGE);

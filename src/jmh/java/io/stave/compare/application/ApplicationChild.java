@@ -15,7 +15,9 @@ public final class ApplicationChild {
         ALL_WORKLOADS,
         PREPARE_FIRST_MINUTE,
         FIRST_MINUTE,
-        REPLICA
+        REPLICA,
+        CACHE,
+        LOG
     }
 
     private ApplicationChild() {}
@@ -40,6 +42,8 @@ public final class ApplicationChild {
                         case ALL_WORKLOADS -> ApplicationWorkloads.run(opener, directory, keys, seconds);
                         case PREPARE_FIRST_MINUTE -> FirstMinute.prepare(opener, directory, keys);
                         case FIRST_MINUTE -> FirstMinute.run(opener, directory, keys, seconds);
+                        case CACHE -> YoungDataWorkloads.cache(engine, directory, keys);
+                        case LOG -> YoungDataWorkloads.log(engine, directory, keys);
                         case REPLICA -> ReplicaWorkloads.run(engine, directory, keys, seconds);
                     };
             Signals.say(Signals.RESULT + Json.write(results.all(), false));

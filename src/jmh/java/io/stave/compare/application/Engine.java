@@ -2,6 +2,7 @@ package io.stave.compare.application;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 
 /** The stores that the application workloads compare. */
 public enum Engine {
@@ -29,12 +30,12 @@ public enum Engine {
         };
     }
 
-    /** Like {@link #open}. */
-    Replica openReplica(Path directory) throws Exception {
+    /** Like {@link #open}. Keys expire after {@code lifetime}, unless that is zero. */
+    Replica openReplica(Path directory, Duration lifetime) throws Exception {
         Files.createDirectories(directory);
         return switch (this) {
-            case STAVE -> new StaveReplica(directory);
-            case ROCKSDB -> new RocksReplica(directory);
+            case STAVE -> new StaveReplica(directory, lifetime);
+            case ROCKSDB -> new RocksReplica(directory, lifetime);
             case SQLITE -> throw new IllegalArgumentException("SQLite has no drops or checkpoints");
         };
     }

@@ -6,8 +6,8 @@ import java.nio.file.Path;
 /** The storage of a replicated service, for its log or its state. Keys are numbers. */
 interface Replica extends AutoCloseable {
 
-    /** Writes one batch, without waiting for an fsync. */
-    void put(long[] keys, byte[] value) throws Exception;
+    /** Writes one batch. */
+    void put(long[] keys, byte[] value, boolean durable) throws Exception;
 
     /** Durably deletes the keys from {@code from}, inclusive, to {@code to}, exclusive. */
     void drop(long from, long to) throws Exception;

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -64,7 +65,7 @@ public final class ReplicaWorkloads {
     static Results run(Engine engine, Path directory, int keys, double seconds) throws Exception {
         ReplicaWorkloads workloads = new ReplicaWorkloads(keys, seconds);
         Path log = directory.resolve("log");
-        try (Replica replica = engine.openReplica(log)) {
+        try (Replica replica = engine.openReplica(log, Duration.ZERO)) {
             workloads.append(replica, log); // the warm-up
             workloads.append(replica, log);
         }
@@ -72,7 +73,7 @@ public final class ReplicaWorkloads {
         Directories.sync(directory);
 
         Path state = directory.resolve("state");
-        try (Replica replica = engine.openReplica(state)) {
+        try (Replica replica = engine.openReplica(state, Duration.ZERO)) {
             workloads.load(replica);
             workloads.checkpoints(engine, replica, directory);
             workloads.drop(replica, state);
@@ -87,7 +88,7 @@ public final class ReplicaWorkloads {
         long start = System.nanoTime();
         while (truncations.isEmpty() || secondsSince(start) < LOG_FACTOR * seconds) {
             while (next - first < keys) {
-                log.put(LongStream.range(next, next + BATCH).toArray(), value);
+                log.put(LongStream.range(next, next + BATCH).toArray(), value, false);
                 next += BATCH;
             }
             peak = Math.max(peak, Disk.bytes(directory));
@@ -112,7 +113,7 @@ public final class ReplicaWorkloads {
                             .toArray(),
                     value);
         }
-        state.put(new long[] {keys}, value);
+        state.put(new long[] {keys}, value, false);
         state.compact();
     }
 
@@ -124,7 +125,7 @@ public final class ReplicaWorkloads {
         long newBytes = 0;
         for (int i = 1; i <= CHECKPOINTS; i++) {
             for (int batch = 0; batch < batches; batch++) {
-                state.put(random.longs(BATCH, 0, keys).toArray(), value);
+                state.put(random.longs(BATCH, 0, keys).toArray(), value, false);
             }
             Path target = directory.resolve("checkpoint-" + i);
             times.add(time(() -> state.checkpoint(target)));
@@ -134,7 +135,7 @@ public final class ReplicaWorkloads {
             Directories.delete(previous);
             previous = target;
         }
-        try (Replica copy = engine.openReplica(previous)) {
+        try (Replica copy = engine.openReplica(previous, Duration.ZERO)) {
             checkFirst(copy, 0);
         }
         Directories.delete(previous);

@@ -2,12 +2,14 @@ package io.stave.compare.application;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.rocksdb.Checkpoint;
 import org.rocksdb.CompressionType;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
+import org.rocksdb.TtlDB;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
@@ -19,17 +21,19 @@ final class RocksReplica implements Replica {
     private final WriteOptions durable = new WriteOptions().setSync(true);
     private final RocksDB db;
 
-    RocksReplica(Path directory) throws RocksDBException {
-        db = RocksDB.open(options, directory.toString());
+    RocksReplica(Path directory, Duration lifetime) throws RocksDBException {
+        db = lifetime.isZero()
+                ? RocksDB.open(options, directory.toString())
+                : TtlDB.open(options, directory.toString(), (int) lifetime.toSeconds(), false);
     }
 
     @Override
-    public void put(long[] keys, byte[] value) throws RocksDBException {
+    public void put(long[] keys, byte[] value, boolean sync) throws RocksDBException {
         try (WriteBatch batch = new WriteBatch()) {
             for (long key : keys) {
                 batch.put(Replica.key(key), value);
             }
-            db.write(unsynced, batch);
+            db.write(sync ? durable : unsynced, batch);
         }
     }
 

@@ -5,24 +5,30 @@ import io.stave.CheckpointOptions;
 import io.stave.Durability;
 import io.stave.Options;
 import io.stave.Stave;
+import io.stave.WriteOptions;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 
 /** Uses the calls that ROCKSDB.md recommends. */
 final class StaveReplica implements Replica {
     private final Stave store;
+    private final WriteOptions expiry;
 
-    StaveReplica(Path directory) {
+    StaveReplica(Path directory, Duration lifetime) {
+        expiry = lifetime.isZero()
+                ? WriteOptions.defaults()
+                : WriteOptions.defaults().timeToLive(lifetime);
         store = Stave.open(directory, Options.defaults().durability(Durability.OS));
     }
 
     @Override
-    public void put(long[] keys, byte[] value) {
+    public void put(long[] keys, byte[] value, boolean durable) {
         Batch batch = new Batch();
         for (long key : keys) {
-            batch.put(Replica.key(key), value);
+            batch.put(Replica.key(key), value, expiry);
         }
-        store.apply(batch);
+        store.apply(batch, WriteOptions.defaults().durability(durable ? Durability.SYNC : Durability.OS));
     }
 
     @Override

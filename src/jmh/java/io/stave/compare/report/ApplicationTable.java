@@ -3,8 +3,9 @@ package io.stave.compare.report;
 import io.stave.compare.application.ApplicationMetric;
 import io.stave.compare.application.Engine;
 import io.stave.compare.application.ReplicaWorkloads;
+import io.stave.compare.application.YoungDataWorkloads;
 
-/** The tables of {@code ./bench applications} and {@code ./bench replica}. */
+/** The tables of {@code ./bench applications}, {@code replica} and {@code young-data}. */
 public final class ApplicationTable {
 
     private ApplicationTable() {}
@@ -43,6 +44,16 @@ public final class ApplicationTable {
                 + rounds.row("Drop the state", ReplicaWorkloads.DROP, Unit.SECONDS)
                 + rounds.row("The next scan", ReplicaWorkloads.NEXT_SCAN, Unit.SECONDS)
                 + rounds.row("Until three quarters of the space are free", ReplicaWorkloads.FREED, Unit.SECONDS);
+    }
+
+    /** {@return the comparison of a cache and a log with RocksDB} */
+    public static String youngData(Rounds cache, Rounds log) {
+        return cache.heading("Workload")
+                + cache.row("Cache: bytes written, per byte put", YoungDataWorkloads.WRITTEN, Unit.NUMBER)
+                + cache.row("Cache: CPU time", YoungDataWorkloads.CPU, Unit.SECONDS)
+                + log.row("Log: bytes written, per byte put", YoungDataWorkloads.WRITTEN, Unit.NUMBER)
+                + log.row("Log: CPU time", YoungDataWorkloads.CPU, Unit.SECONDS)
+                + log.row("Log: elapsed time", YoungDataWorkloads.SECONDS, Unit.SECONDS);
     }
 
     private static Unit unit(ApplicationMetric metric) {

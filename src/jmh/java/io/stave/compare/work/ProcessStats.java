@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * Reads process statistics from Linux. {@code write_bytes} counts the bytes that the process caused to be sent to
@@ -39,6 +40,27 @@ public final class ProcessStats {
                                 / 1_000,
                 "diskReadBytes", io.get("read_bytes"),
                 "diskWrittenBytes", io.get("write_bytes"));
+    }
+
+    /** {@return the CPU time so far, less that of the JIT compiler's current threads} */
+    public static double cpuSecondsWithoutCompiler() throws IOException {
+        double seconds = costs().get("cpuMicros") / 1e6;
+        try (Stream<Path> threads = Files.list(Path.of("/proc/self/task"))) {
+            for (Path thread : threads.toList()) {
+                seconds -= compilerTicks(thread) / 100.0;
+            }
+        }
+        return seconds;
+    }
+
+    private static long compilerTicks(Path thread) {
+        try {
+            String stat = Files.readString(thread.resolve("stat"));
+            String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
+            return stat.contains(" CompilerThre") ? Long.parseLong(fields[11]) + Long.parseLong(fields[12]) : 0;
+        } catch (IOException e) {
+            return 0; // it has ended
+        }
     }
 
     /** {@return the resident memory of another process} */
