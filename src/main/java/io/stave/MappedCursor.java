@@ -9,11 +9,22 @@ final class MappedCursor<F, T> implements Range.Cursor<T> {
     private final Range.Cursor<F> cursor;
     private final Function<F, T> mapElement;
     private final UnaryOperator<byte[]> mapSkippedKey;
+    private final UnaryOperator<byte[]> mapSoughtKey;
 
-    MappedCursor(Range.Cursor<F> cursor, Function<F, T> mapElement, UnaryOperator<byte[]> mapSkippedKey) {
+    /** Leaves keys as they are. */
+    MappedCursor(Range.Cursor<F> cursor, Function<F, T> mapElement) {
+        this(cursor, mapElement, UnaryOperator.identity(), UnaryOperator.identity());
+    }
+
+    MappedCursor(
+            Range.Cursor<F> cursor,
+            Function<F, T> mapElement,
+            UnaryOperator<byte[]> mapSkippedKey,
+            UnaryOperator<byte[]> mapSoughtKey) {
         this.cursor = cursor;
         this.mapElement = mapElement;
         this.mapSkippedKey = mapSkippedKey;
+        this.mapSoughtKey = mapSoughtKey;
     }
 
     @Override
@@ -30,6 +41,11 @@ final class MappedCursor<F, T> implements Range.Cursor<T> {
     public byte @Nullable [] skipDamage() {
         byte[] skipped = cursor.skipDamage();
         return skipped == null ? null : mapSkippedKey.apply(skipped);
+    }
+
+    @Override
+    public void seek(byte[] key) {
+        cursor.seek(mapSoughtKey.apply(key));
     }
 
     @Override

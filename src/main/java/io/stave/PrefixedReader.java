@@ -120,13 +120,20 @@ final class PrefixedReader implements KeySpaceReader {
 
         @Override
         public Cursor<byte[]> keys() {
-            return new MappedCursor<>(range.keys(), PrefixedReader.this::stripPrefix, PrefixedReader.this::stripPrefix);
+            return new MappedCursor<>(
+                    range.keys(),
+                    PrefixedReader.this::stripPrefix,
+                    PrefixedReader.this::stripPrefix,
+                    PrefixedReader.this::key);
         }
 
         @Override
         public Cursor<Entry> entries() {
             return new MappedCursor<>(
-                    range.entries(), PrefixedReader.this::stripPrefix, PrefixedReader.this::stripPrefix);
+                    range.entries(),
+                    PrefixedReader.this::stripPrefix,
+                    PrefixedReader.this::stripPrefix,
+                    PrefixedReader.this::key);
         }
     }
 }

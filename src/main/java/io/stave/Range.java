@@ -156,6 +156,20 @@ public interface Range {
         T next();
 
         /**
+         * Moves this cursor forwards or backwards, even after its end. It continues like a new cursor of
+         * {@link Range#startAt startAt(key)} on its range, at about the same cost. In a transaction, the keys that it
+         * jumps over do not count as read.
+         *
+         * @param key the first key to return; it need not exist, or be in the range. For a typed cursor, use
+         *     {@link TypedRange#seek}
+         * @throws UnsupportedOperationException if this is an application's implementation that does not delegate it
+         * @since 0.9
+         */
+        default void seek(byte[] key) {
+            throw new UnsupportedOperationException("this implementation of Range.Cursor does not support seek");
+        }
+
+        /**
          * Skips the data that the previous call could not read.
          *
          * @return the skipped key, or null if the keys are unknown because a segment without a hint is corrupt. In that

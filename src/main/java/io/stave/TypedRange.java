@@ -5,7 +5,6 @@ import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -123,12 +122,23 @@ public final class TypedRange<K, V> {
 
     /** {@return a cursor over the keys, which the caller closes; values are not decoded} */
     public Range.Cursor<K> keys() {
-        return new MappedCursor<>(range.keys(), source.keys()::decode, UnaryOperator.identity());
+        return new MappedCursor<>(range.keys(), source.keys()::decode);
     }
 
     /** {@return a cursor over the entries, which the caller closes} */
     public Range.Cursor<TypedEntry<K, V>> entries() {
-        return new MappedCursor<>(range.entries(), source::decode, UnaryOperator.identity());
+        return new MappedCursor<>(range.entries(), source::decode);
+    }
+
+    /**
+     * Moves a cursor of this range to a key, like {@link Range.Cursor#seek}.
+     *
+     * @param cursor a cursor from {@link #keys} or {@link #entries}
+     * @param key the first key to return; it need not exist
+     * @since 0.9
+     */
+    public void seek(Range.Cursor<?> cursor, K key) {
+        cursor.seek(source.keys().encode(Objects.requireNonNull(key, "key")));
     }
 
     /**

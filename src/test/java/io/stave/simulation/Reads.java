@@ -223,6 +223,11 @@ final class Reads {
             return true;
         }
 
+        void seek(int key, byte[] bytes) {
+            cursor.seek(bytes);
+            expected = step > 0 ? Math.max(key, span.first()) : Math.min(key, span.end() - 1);
+        }
+
         private boolean isInSpan(int key) {
             return span.first() <= key && key < span.end();
         }

@@ -77,6 +77,11 @@ final class Views {
         run.log(seen.toString());
         boolean more = false;
         try {
+            if (dice.oneIn(4)) {
+                int key = run.anyKey(dice);
+                run.log("seek " + key);
+                cursor.scan.seek(key, run.keys.key(key));
+            }
             more = cursor.scan.advance(dice.upTo(run.keys.count() / 2), seen);
         } finally {
             if (!more) {

@@ -30,7 +30,10 @@ final class TransactionCursor<T> implements Range.Cursor<T> {
     private final TransactionRange range;
     private final Elements<T> elements;
 
-    /** Null until the first read, and once the cursor is closed. */
+    /** The range from the last seek on. */
+    private Bounds bounds;
+
+    /** Null until the first read after the open or a seek, and once the cursor is closed. */
     private @Nullable Merge merge;
 
     private boolean closed;
@@ -38,6 +41,7 @@ final class TransactionCursor<T> implements Range.Cursor<T> {
 
     TransactionCursor(TransactionRange range, Elements<T> elements) {
         this.range = range;
+        this.bounds = range.bounds();
         this.elements = elements;
     }
 
@@ -65,7 +69,7 @@ final class TransactionCursor<T> implements Range.Cursor<T> {
 
     private Merge start() {
         StackGuard.ensureRoom();
-        Merge started = new Merge(range.store().startCursor(range.bounds()));
+        Merge started = new Merge(range.store().startCursor(bounds));
         range.attempt().opened(this);
         merge = started;
         return started;
@@ -90,6 +94,19 @@ final class TransactionCursor<T> implements Range.Cursor<T> {
     @Override
     public void close() {
         closed = true;
+        endMerge();
+    }
+
+    /** What was read so far stays watched, and the next read starts a watch of its own. */
+    @Override
+    public void seek(byte[] key) {
+        ensureUsable();
+        StackGuard.ensureRoomToRead();
+        bounds = range.bounds().startAt(key);
+        endMerge();
+    }
+
+    private void endMerge() {
         found = null;
         if (merge != null) {
             merge.published.close();
@@ -108,7 +125,7 @@ final class TransactionCursor<T> implements Range.Cursor<T> {
         private final Range.Cursor<T> published;
 
         /** What remains after the last key reached. */
-        private Bounds rest = range.bounds();
+        private Bounds rest = bounds;
 
         private @Nullable KeyChange nextPending;
 
@@ -128,7 +145,7 @@ final class TransactionCursor<T> implements Range.Cursor<T> {
         private boolean passedOwnWrite;
 
         Merge(ReadSet.Started started) {
-            Bounds unhidden = own.unhidden(range.bounds());
+            Bounds unhidden = own.unhidden(bounds);
             watch = started.watch();
             pending = started.pending();
             nextPending = pending.first(unhidden);
@@ -154,7 +171,7 @@ final class TransactionCursor<T> implements Range.Cursor<T> {
             if (key == null) {
                 exhausted = true;
                 watch.reachedEnd();
-                endHidden(range.bounds());
+                endHidden(bounds);
                 return null;
             }
             boolean isPending = write != null && rest.order(key, write.key()) == 0;
@@ -173,7 +190,7 @@ final class TransactionCursor<T> implements Range.Cursor<T> {
             if (isPending && write != null) {
                 return reachPending(write);
             }
-            endHidden(range.bounds().before(reached));
+            endHidden(bounds.before(reached));
             reads.expires(((ExpiryCursor) published).expiry());
             return stored;
         }
@@ -192,7 +209,7 @@ final class TransactionCursor<T> implements Range.Cursor<T> {
             if (expired) {
                 return null;
             }
-            endHidden(range.bounds().before(write.key()));
+            endHidden(bounds.before(write.key()));
             reads.expires(write.expiry());
             return readPending(write.key());
         }

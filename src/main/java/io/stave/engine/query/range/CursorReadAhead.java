@@ -8,13 +8,14 @@ import io.stave.engine.read.ReadPath;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Fetches the records that an entry cursor is about to reach. The window grows with the length of the scan, so a short
  * scan wastes little, unless {@link ScanLengths} predicts a longer one. Not thread-safe.
  */
-final class CursorReadAhead {
+final class CursorReadAhead implements RangeCursor.Lookup<Entry> {
 
     /** Up to this many keys, the window doubles. Beyond that, it is a quarter of the keys reached so far. */
     private static final int MAX_DOUBLED_WINDOW = 32;
@@ -22,6 +23,7 @@ final class CursorReadAhead {
     private static final @Nullable Entry[] NONE = {};
 
     private final RangeSource source;
+    private final Predicate<byte[]> skipped;
     private final ReadAhead reads;
     private long reached;
     private long predicted;
@@ -34,14 +36,25 @@ final class CursorReadAhead {
     private @Nullable Entry[] early = NONE;
     private int nextEarly;
 
-    CursorReadAhead(RangeSource source) {
+    CursorReadAhead(RangeSource source, Predicate<byte[]> skipped) {
+        this.skipped = skipped;
         this.source = source;
         this.reads = source.readAhead();
     }
 
-    /** Returns the entry of the current key, or null if it is absent. */
-    @Nullable
-    Entry entry(CandidateKeys keys) throws IOException {
+    @Override
+    public void reset() {
+        reached = 0;
+        next = window.size();
+        nextEarly = early.length;
+    }
+
+    @Override
+    public @Nullable Entry at(CandidateKeys keys) throws IOException {
+        if (skipped.test(keys.key())) {
+            skip();
+            return null;
+        }
         if (reached == 0) {
             predicted = keys.lengths().start();
         }
@@ -77,7 +90,7 @@ final class CursorReadAhead {
     }
 
     /** Passes a key that is not read, and so does not make the scan count as longer. */
-    void skip() {
+    private void skip() {
         next = Math.min(next + 1, window.size());
         nextEarly = Math.min(nextEarly + 1, early.length);
     }

@@ -32,6 +32,9 @@ public final class RangeCursor<T> implements Range.Cursor<T>, ExpiryCursor {
     /** The original bounds. */
     private final Bounds bounds;
 
+    /** Their part from the last seek on. */
+    private Bounds sought;
+
     private @Nullable CandidateKeys keys;
 
     /** The last key reached, and whether it has yet to be looked up. */
@@ -47,11 +50,15 @@ public final class RangeCursor<T> implements Range.Cursor<T>, ExpiryCursor {
     public interface Lookup<T> {
         @Nullable
         T at(CandidateKeys keys) throws IOException;
+
+        /** Forgets what was read ahead. */
+        default void reset() {}
     }
 
     public RangeCursor(RangeSource source, Bounds bounds, Lookup<T> look) {
         this.source = source;
         this.bounds = bounds;
+        this.sought = bounds;
         this.look = look;
     }
 
@@ -81,12 +88,25 @@ public final class RangeCursor<T> implements Range.Cursor<T>, ExpiryCursor {
     }
 
     @Override
+    public void seek(byte[] key) {
+        ensureUsable();
+        StackGuard.ensureRoomToRead();
+        sought = bounds.startAt(key);
+        last = null;
+        pending = false;
+        found = null;
+        damage = null;
+        look.reset();
+        closeKeys();
+    }
+
+    @Override
     public long expiry() {
         return Objects.requireNonNull(keys).expiry();
     }
 
     private void open() throws IOException {
-        keys = source.open(last == null ? bounds : bounds.after(last), damagedSegments);
+        keys = source.open(last == null ? sought : bounds.after(last), damagedSegments);
         pending = false;
     }
 
@@ -160,12 +180,15 @@ public final class RangeCursor<T> implements Range.Cursor<T>, ExpiryCursor {
 
     @Override
     public void close() {
-        if (!closed) {
-            closed = true;
-            if (keys != null) {
-                keys.close();
-                keys = null;
-            }
+        closed = true;
+        closeKeys();
+    }
+
+    private void closeKeys() {
+        CandidateKeys open = keys;
+        keys = null;
+        if (open != null) {
+            open.close();
         }
     }
 }

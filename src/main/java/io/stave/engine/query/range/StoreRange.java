@@ -73,13 +73,6 @@ public final class StoreRange implements Range {
     /** Like {@link #entries()}, but passes over the skipped keys without looking them up. */
     public Cursor<Entry> entries(Predicate<byte[]> skipped) {
         RangeSource source = sources.get();
-        CursorReadAhead ahead = new CursorReadAhead(source);
-        return new RangeCursor<>(source, bounds, keys -> {
-            if (skipped.test(keys.key())) {
-                ahead.skip();
-                return null;
-            }
-            return ahead.entry(keys);
-        });
+        return new RangeCursor<>(source, bounds, new CursorReadAhead(source, skipped));
     }
 }
