@@ -24,8 +24,9 @@ import org.jspecify.annotations.Nullable;
  * they were added, so the last write to a key wins. Passing a {@link KeySpace} or {@link TypedStave} restricts the
  * batch to that {@linkplain #store() store}.
  *
- * <p>{@link #bytes()} is limited to {@value Stave#MAX_BATCH_BYTES}. An operation that would exceed the limit is
- * rejected and leaves the batch unchanged. A batch occupies about {@code bytes()} of heap until it is cleared.
+ * <p>{@link #bytes()} is limited to {@value Stave#MAX_BATCH_BYTES}, unless the batch is created with
+ * {@link #Batch(long)}. An operation that would exceed the limit is rejected and leaves the batch unchanged. A batch
+ * occupies about {@code bytes()} of heap, plus its values above 16 MiB, until it is cleared.
  *
  * <p>Not thread-safe. A batch must not be modified while it is being applied, but may be as soon as {@code applyAsync}
  * returns.
@@ -37,17 +38,21 @@ public final class Batch {
     private static final int RECORD_HEADER = 20;
 
     private static final int EXPIRY = 8;
+    private static final int BLOB_REFERENCE = 24;
 
     private static final int INITIAL_CHUNK_SIZE = 1024;
-    private static final int MAX_CHUNK_SIZE = 1 << 20;
+
+    /** Four fit into the smallest region of the G1 collector, whereas an array of 1 MiB would take two. */
+    private static final int MAX_CHUNK_SIZE = (256 << 10) - 1024;
 
     /** Number of chunks retained for reuse by {@link #clear()}. */
-    private static final int KEPT_CHUNKS = 4;
+    private static final int KEPT_CHUNKS = 16;
 
     private static final byte PUT = 1;
     private static final byte DELETE = 2;
     private static final byte REQUIRE = 3;
     private static final byte DROP = 4;
+    private static final byte BLOB = 5;
 
     /** Size of the prefix common to all entries. */
     private static final int KIND_AND_KEY_LENGTH = 1 + 2;
@@ -55,7 +60,7 @@ public final class Batch {
     /**
      * Entries, packed up to each chunk's position: kind u8, key length u16; for a put, value length i32 and index into
      * {@link #options} i32; for a condition, version i64; for a drop, length of the upper bound i32, or -1; then key
-     * and value, or both bounds.
+     * and value, or both bounds. A blob is like a put, with an index into {@link #blobs} in place of length and value.
      */
     private final List<ByteBuffer> chunks = new ArrayList<>();
 
@@ -63,6 +68,8 @@ public final class Batch {
     private int filling;
 
     private final List<WriteOptions> options = new ArrayList<>();
+    private final List<ByteBuffer> blobs = new ArrayList<>();
+    private final long maxBytes;
     private int count;
     private int conditions;
     private long bytes;
@@ -107,13 +114,29 @@ public final class Batch {
     }
 
     /** Creates an empty batch. */
-    public Batch() {}
+    public Batch() {
+        this.maxBytes = Stave.MAX_BATCH_BYTES;
+    }
+
+    /**
+     * Creates an empty batch with a higher size limit. A store applies it only if its actual size is within
+     * {@link Options#batchBytes()}.
+     *
+     * @param maxBytes the limit of {@link #bytes()}, 64 MiB to 1 GiB. Nothing is allocated in advance
+     * @throws IllegalArgumentException if it is out of range
+     * @since 0.9
+     */
+    public Batch(long maxBytes) {
+        Options.checkBatchBytes("maxBytes", maxBytes);
+        this.maxBytes = maxBytes;
+    }
 
     /**
      * Adds a put.
      *
      * @param key the key, 1 to {@value Stave#MAX_KEY_LENGTH} bytes
-     * @param value the value, 0 to {@value Stave#MAX_VALUE_LENGTH} bytes
+     * @param value the value. One above {@value Stave#MAX_VALUE_LENGTH} bytes becomes a blob, and counts as 24 bytes
+     *     toward the limit. {@code applyAsync} refuses it
      * @param options the expiry of this put. A time to live starts when the batch is applied, at the same instant for
      *     all of its puts. Durability is chosen for the whole batch when it is applied
      * @return this batch
@@ -127,11 +150,8 @@ public final class Batch {
 
     /** Adds a put like {@link #put(byte[], byte[], WriteOptions)}, reading the buffers from position to limit. */
     public Batch put(ByteBuffer key, ByteBuffer value, WriteOptions options) {
-        int valueLength = value.remaining();
-        if (valueLength > Stave.MAX_VALUE_LENGTH) {
-            throw new IllegalArgumentException("value must be at most " + Stave.MAX_VALUE_LENGTH + " bytes, got "
-                    + valueLength + ". Write a longer one with Stave.put");
-        }
+        boolean blob = value.remaining() > Stave.MAX_VALUE_LENGTH;
+        int valueLength = blob ? BLOB_REFERENCE : value.remaining();
         if (options.durability() != null) {
             throw new IllegalArgumentException("durability is chosen for the whole batch when it is applied, "
                     + "but the options of this put specify " + options.durability());
@@ -146,8 +166,17 @@ public final class Batch {
         ByteBuffer chunk = chunkFor(2 * Integer.BYTES + key.remaining() + valueLength);
         int start = chunk.position();
         try {
-            putHeader(chunk, PUT, key).putInt(valueLength).putInt(place);
-            chunk.put(key.duplicate()).put(value.duplicate());
+            putHeader(chunk, blob ? BLOB : PUT, key)
+                    .putInt(blob ? blobs.size() : valueLength)
+                    .putInt(place)
+                    .put(key.duplicate());
+            if (blob) {
+                blobs.add(ByteBuffer.allocate(value.remaining())
+                        .put(value.duplicate())
+                        .flip());
+            } else {
+                chunk.put(value.duplicate());
+            }
         } catch (RuntimeException | Error e) {
             // The value may be a view of a mapped file, so copying it can fail with a disk error.
             chunk.position(start);
@@ -418,6 +447,7 @@ public final class Batch {
         chunks.forEach(ByteBuffer::clear);
         filling = 0;
         options.clear();
+        blobs.clear();
         count = 0;
         conditions = 0;
         bytes = 0;
@@ -441,6 +471,11 @@ public final class Batch {
                         int valueLength = entries.getInt();
                         WriteOptions how = options.get(entries.getInt());
                         visitor.put(next(entries, keyLength), next(entries, valueLength), how);
+                    }
+                    case BLOB -> {
+                        ByteBuffer value = blobs.get(entries.getInt()).asReadOnlyBuffer();
+                        WriteOptions how = options.get(entries.getInt());
+                        visitor.put(next(entries, keyLength), value, how);
                     }
                     case DELETE -> visitor.delete(next(entries, keyLength));
                     case DROP -> {
@@ -472,9 +507,11 @@ public final class Batch {
     }
 
     private long checkFits(long length, String what) {
-        if (bytes + length > Stave.MAX_BATCH_BYTES) {
-            throw new IllegalArgumentException("batch would exceed " + Stave.MAX_BATCH_BYTES + " bytes: it holds "
-                    + bytes + " and the " + what + " adds " + length);
+        if (bytes + length > maxBytes) {
+            throw new IllegalArgumentException(
+                    "batch would exceed " + maxBytes + " bytes: it holds " + bytes + " and the " + what + " adds "
+                            + length
+                            + ". Split it, or raise the limit to up to 1 GiB, with both new Batch(maxBytes) and Options.batchBytes");
         }
         return length;
     }

@@ -23,6 +23,7 @@ public final class Options {
 
     private static final long MIN_SEGMENT_LENGTH = 4 * KIB;
     private static final long MAX_SEGMENT_LENGTH = 1024 * MIB;
+    private static final long MAX_BATCH_BYTES = 1024 * MIB;
     private static final int MIN_ASYNC_BYTES = (int) (64 * KIB);
     private static final long MIN_SNAPSHOT_BYTES = 64 * KIB;
     private static final int MIN_CHUNK = 512;
@@ -36,6 +37,7 @@ public final class Options {
     private final Durability durability;
     private final long segmentLength;
     private final int asyncBytes;
+    private final long batchBytes;
     private final boolean createIfMissing;
     private final RecoveryProgress recoveryProgress;
     private final InstantSource clock;
@@ -54,6 +56,7 @@ public final class Options {
         durability = builder.durability;
         segmentLength = builder.segmentLength;
         asyncBytes = builder.asyncBytes;
+        batchBytes = builder.batchBytes;
         createIfMissing = builder.createIfMissing;
         recoveryProgress = builder.recoveryProgress;
         clock = builder.clock;
@@ -74,6 +77,7 @@ public final class Options {
         Durability durability = Durability.SYNC;
         long segmentLength = 256 * MIB;
         int asyncBytes = (int) (8 * MIB);
+        long batchBytes = Stave.MAX_BATCH_BYTES;
         boolean createIfMissing = true;
         RecoveryProgress recoveryProgress = RecoveryProgress.NONE;
         InstantSource clock = InstantSource.system();
@@ -100,6 +104,7 @@ public final class Options {
             durability = from.durability;
             segmentLength = from.segmentLength;
             asyncBytes = from.asyncBytes;
+            batchBytes = from.batchBytes;
             createIfMissing = from.createIfMissing;
             recoveryProgress = from.recoveryProgress;
             clock = from.clock;
@@ -237,6 +242,36 @@ public final class Options {
      */
     public BooleanSupplier compressionReady() {
         return compressionReady;
+    }
+
+    /**
+     * {@return the maximum size of a batch or transaction; default 64 MiB}
+     *
+     * @since 0.9
+     */
+    public long batchBytes() {
+        return batchBytes;
+    }
+
+    /**
+     * Raises the size limit of batches and transactions, as measured by {@link Batch#bytes()}. A larger batch must also
+     * be created with {@link Batch#Batch(long)}. Other writers wait while a commit is written. The limit applies only
+     * to new commits, so it can be lowered again at any open.
+     *
+     * @param bytes 64 MiB, which is the default, to 1 GiB
+     * @return the changed options
+     * @throws IllegalArgumentException if it is out of range
+     * @since 0.9
+     */
+    public Options batchBytes(long bytes) {
+        checkBatchBytes("batchBytes", bytes);
+        return with(builder -> builder.batchBytes = bytes);
+    }
+
+    static void checkBatchBytes(String name, long bytes) {
+        if (bytes < Stave.MAX_BATCH_BYTES || bytes > MAX_BATCH_BYTES) {
+            throw outOfRange(name, bytes, Stave.MAX_BATCH_BYTES, MAX_BATCH_BYTES);
+        }
     }
 
     /** {@return the maximum bytes of asynchronous writes in flight; default 8 MiB} */
@@ -474,6 +509,7 @@ public final class Options {
         return other instanceof Options that
                 && durability.equals(that.durability)
                 && segmentLength == that.segmentLength
+                && batchBytes == that.batchBytes
                 && asyncBytes == that.asyncBytes
                 && createIfMissing == that.createIfMissing
                 && recoveryProgress.equals(that.recoveryProgress)
@@ -496,6 +532,7 @@ public final class Options {
                 durability,
                 segmentLength,
                 asyncBytes,
+                batchBytes,
                 createIfMissing,
                 recoveryProgress,
                 clock,
@@ -514,6 +551,7 @@ public final class Options {
     @Override
     public String toString() {
         return "Options[durability=" + durability + ", segmentLength=" + segmentLength + ", asyncBytes=" + asyncBytes
+                + ", batchBytes=" + batchBytes
                 + ", createIfMissing=" + createIfMissing + ", mergePolicy=" + mergePolicy + ", snapshotBytes="
                 + snapshotBytes + ", blobThreshold=" + blobThreshold + "]";
     }

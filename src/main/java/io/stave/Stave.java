@@ -32,10 +32,10 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p><b>Keys and values.</b> Keys are 1 to {@value #MAX_KEY_LENGTH} bytes long. Values may have any length, including
- * zero, except that asynchronous puts and batches are limited to {@value #MAX_VALUE_LENGTH} bytes per value. Other
- * lengths throw {@link IllegalArgumentException}. Values longer than {@link Options#blobThreshold()} are stored in
- * separate files; see {@link #openWriter(byte[], WriteOptions)}. A null value throws {@link NullPointerException}; use
- * {@code delete} to remove a key.
+ * zero, except that asynchronous writes are limited to {@value #MAX_VALUE_LENGTH} bytes per value. Other lengths throw
+ * {@link IllegalArgumentException}. Values longer than {@link Options#blobThreshold()} are stored in separate files;
+ * see {@link #openWriter(byte[], WriteOptions)}. A null value throws {@link NullPointerException}; use {@code delete}
+ * to remove a key.
  *
  * <p><b>Ownership.</b> The store copies what it needs before a call returns, so arrays and buffers must not change
  * during the call but can be reused afterwards. Buffers are read from position to limit, and neither their contents nor
@@ -82,7 +82,7 @@ public interface Stave extends StaveReader {
     /** The maximum length in bytes of a value stored in a segment: 16 MiB. Longer values become blobs. */
     int MAX_VALUE_LENGTH = 16 * 1024 * 1024;
 
-    /** The maximum size of a batch, as measured by {@link Batch#bytes()}: 64 MiB. */
+    /** The default size limit of a batch or transaction: 64 MiB. {@link Options#batchBytes(long)} raises it. */
     int MAX_BATCH_BYTES = 64 * 1024 * 1024;
 
     /** The version of an absent key, and the result of a write that was not applied: 0, below any real version. */
@@ -571,14 +571,15 @@ public interface Stave extends StaveReader {
      * result of a batch that has only conditions, is reported after every write it depends on is acknowledged. An empty
      * batch succeeds without a version or an fsync.
      *
-     * <p>A batch is appended, synced and published as one group, so a large batch delays other writers. Above 256 KiB
-     * its records are copied to temporary off-heap memory.
+     * <p>A batch is appended, synced and published as one group, so a large batch delays other writers. Its records are
+     * copied for that, to off-heap memory if they exceed 18 MiB. Values above 16 MiB are first written to their own
+     * files, which delays no other writer.
      *
      * @param batch the writes and conditions
      * @param options options for the batch as a whole
      * @return the versions of the writes, or the condition that failed
      * @throws IllegalArgumentException if {@code options} set an expiry or a time to live, which belong on the
-     *     individual puts
+     *     individual puts, or the batch exceeds {@link Options#batchBytes()}
      * @throws CorruptionException if the record checked by a condition fails verification. Nothing was applied, as with
      *     any exception other than {@link StoreFailedException}
      */

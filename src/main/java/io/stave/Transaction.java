@@ -68,12 +68,12 @@ import org.jspecify.annotations.Nullable;
  * that throws an exception with an {@link InterruptedException} among its causes is not retried, even if its reads were
  * inconsistent.
  *
- * <p><b>Limits.</b> Those of a batch apply: {@value Stave#MAX_VALUE_LENGTH} bytes per value written, and
- * {@value Stave#MAX_BATCH_BYTES} bytes for all writes and the keys read one by one. The call that would exceed this
- * throws, and the attempt then cannot commit; only a range delete that is too large just does nothing. Each write takes
- * about 180 bytes of heap in addition, and twice that during the commit. The values of those keys stay on the heap
- * until the attempt ends, unless only {@code contains} has read them, or they are blobs that were only streamed. Each
- * cursor keeps about 400 bytes and twice its bounds and last key until the attempt ends, however much it reads and
+ * <p><b>Limits.</b> All writes and the keys read one by one may take {@link Options#batchBytes()}. Values above 16 MiB
+ * do not count: they stay on the heap, and each commit that is attempted writes them as blobs. The call that would
+ * exceed the limit throws, and the attempt then cannot commit; only a range delete that is too large just does nothing.
+ * Each write takes about 110 bytes of heap in addition, and 150 during the commit. The values of those keys stay on the
+ * heap until the attempt ends, unless only {@code contains} has read them, or they are blobs that were only streamed.
+ * Each cursor keeps about 400 bytes and twice its bounds and last key until the attempt ends, however much it reads and
  * however much is written meanwhile. Beyond 10,000 cursors, that may add up to another 64 MiB. Arrays are copied in
  * both directions. Methods throw {@link IllegalArgumentException} for a key space of another store, and
  * {@link IllegalStateException} if called by another thread or after the function has returned; so do the ranges,

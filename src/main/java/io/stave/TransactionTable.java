@@ -176,7 +176,6 @@ public final class TransactionTable<K, V> implements TypedReader<K, V> {
      * @param key the key
      * @param expiry the new expiry, or null to never expire. An instant in the past deletes the key
      * @return whether the key was present
-     * @throws IllegalArgumentException if the value exceeds {@value Stave#MAX_VALUE_LENGTH} bytes
      */
     public boolean setExpiry(K key, @Nullable Instant expiry) {
         byte[] stored = storeKey(key);
@@ -192,7 +191,7 @@ public final class TransactionTable<K, V> implements TypedReader<K, V> {
     /**
      * Deletes the keys that {@link #range} matches, atomically with the rest of the transaction. This reads the range,
      * so the function runs again if another thread writes to it. Each key takes 20 bytes plus its length, including the
-     * name of its space, of the {@value Stave#MAX_BATCH_BYTES} that a transaction may write.
+     * name of its space, of the {@link Options#batchBytes()} that a transaction may write.
      *
      * @param from the inclusive lower bound, or null for none
      * @param to the exclusive upper bound, or null for none

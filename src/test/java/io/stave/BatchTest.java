@@ -214,13 +214,11 @@ class BatchTest {
     void invalidKeysAndValuesAreRejected() {
         batch.put(KEY, VALUE);
         byte[] longest = new byte[Stave.MAX_KEY_LENGTH + 1];
-        byte[] largest = new byte[Stave.MAX_VALUE_LENGTH + 1];
         for (byte[] key : new byte[][] {{}, longest}) {
             assertThrows(IllegalArgumentException.class, () -> batch.put(key, VALUE));
             assertThrows(IllegalArgumentException.class, () -> batch.delete(key));
             assertThrows(IllegalArgumentException.class, () -> batch.require(key, 1));
         }
-        assertThrows(IllegalArgumentException.class, () -> batch.put(KEY, largest));
         assertThrows(IllegalArgumentException.class, () -> batch.require(KEY, -1));
         WriteOptions weak = WriteOptions.defaults().durability(Durability.OS);
         IllegalArgumentException durability =

@@ -63,7 +63,7 @@ class OperationMatrixTest {
                     "TypedStave.putStream",
                     "TypedReader.openReader",
                     "TransactionTable.openReader"),
-            "a transaction commits as one batch, which cannot hold blobs",
+            "a transaction keeps its values on the heap",
             List.of("TransactionTable.openWriter", "TransactionTable.putStream"),
             "a transaction validates all its reads, so it needs no versions",
             List.of("TransactionTable.compareAndSet", "TransactionTable.deleteByVersion"),

@@ -269,7 +269,6 @@ class TransactionTest {
         assertEquals(5001, store.get(KEY).length);
 
         run(tx -> {
-            assertThrows(IllegalArgumentException.class, () -> tx.put(KEY, new byte[Stave.MAX_VALUE_LENGTH + 1]));
             assertThrows(IllegalArgumentException.class, () -> tx.delete(new byte[0]));
             assertThrows(NullPointerException.class, () -> tx.on(numbers).put("a", null));
         });

@@ -27,6 +27,7 @@ import io.stave.WriteOptions;
 import io.stave.engine.backup.Checkpoints;
 import io.stave.engine.backup.Restore;
 import io.stave.engine.blob.BlobCommit;
+import io.stave.engine.blob.StagedBlobs;
 import io.stave.engine.changes.StoreChanges;
 import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.ExpiryClock;
@@ -46,6 +47,7 @@ import io.stave.engine.transaction.OpenTransaction;
 import io.stave.engine.transaction.RetryLoop;
 import io.stave.engine.transaction.TransactionContext;
 import io.stave.engine.transaction.TurnQueue;
+import io.stave.engine.write.BatchWrites;
 import io.stave.engine.write.PutExpiry;
 import io.stave.engine.write.Write;
 import io.stave.engine.write.Write.Condition;
@@ -97,7 +99,8 @@ public final class Engine extends AbstractStoreReader
                 components.queries::transactionSnapshot,
                 storage.publication::published,
                 this::submit,
-                components.writes.blobs::isBlobLength,
+                components.writes.blobs,
+                storage.options.batchBytes(),
                 components.purger,
                 new TurnQueue(storage.settings.clock(), storage.counters.transactions));
     }
@@ -322,8 +325,8 @@ public final class Engine extends AbstractStoreReader
     @Override
     public BatchResult apply(Batch batch, WriteOptions writeOptions) {
         Object jfrEvent = storage.events.beginOperation();
-        try {
-            WriteRequest request = batch(batch, writeOptions);
+        try (StagedBlobs blobs = components.writes.blobs.stage()) {
+            WriteRequest request = blobs.referredBy(batch(batch, writeOptions, blobs));
             submit(request);
             return request.result();
         } finally {
@@ -342,7 +345,7 @@ public final class Engine extends AbstractStoreReader
         }
     }
 
-    private WriteRequest batch(Batch batch, WriteOptions writeOptions) {
+    private WriteRequest batch(Batch batch, WriteOptions writeOptions, BatchWrites.LargeValues largeValues) {
         if (writeOptions.timeToLive() != null || writeOptions.expiry() != null || writeOptions.keepExpiry()) {
             throw new IllegalArgumentException(
                     "a batch cannot have an expiry; set it on each put when adding it. Options given: " + writeOptions);
@@ -351,12 +354,21 @@ public final class Engine extends AbstractStoreReader
         if (batch.store() instanceof Engine owner && !owner.equals(this)) {
             throw new IllegalArgumentException("the batch uses key spaces of another store");
         }
-        return WriteRequest.of(batch, storage.reads, storage.clock, durability(writeOptions), components.purger);
+        if (batch.bytes() > storage.options.batchBytes()) {
+            throw new IllegalArgumentException(
+                    "the batch takes " + batch.bytes() + " bytes, which exceeds the store's limit of "
+                            + storage.options.batchBytes() + ". Split it, or raise Options.batchBytes");
+        }
+        return WriteRequest.of(new BatchWrites(
+                batch, storage, storage.clock.now(), durability(writeOptions), components.purger, largeValues));
     }
 
     @Override
     public CompletableFuture<BatchResult> applyAsync(Batch batch, WriteOptions writeOptions) {
-        WriteRequest request = batch(batch, writeOptions);
+        WriteRequest request = batch(batch, writeOptions, value -> {
+            checkValue(value);
+            return null;
+        });
         return components.writes.queue.writeAsync(request, writeOptions.overflow(), request::result);
     }
 
@@ -591,7 +603,7 @@ public final class Engine extends AbstractStoreReader
     private static void checkValue(ByteBuffer value) {
         if (value.remaining() > MAX_VALUE_LENGTH) {
             throw new IllegalArgumentException("a value must be at most " + MAX_VALUE_LENGTH + " bytes, got "
-                    + value.remaining() + ". Write a longer one with Stave.put");
+                    + value.remaining() + ". Write a longer one with Stave.put or Stave.apply");
         }
     }
 

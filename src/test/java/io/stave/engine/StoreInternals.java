@@ -141,7 +141,8 @@ public final class StoreInternals {
                 real.snapshots(),
                 real.published(),
                 real.submit().andThen(request -> listener.accept(request.result())),
-                real.isBlobLength(),
+                real.blobs(),
+                real.maxBytes(),
                 real.drops(),
                 real.turns());
         try {

@@ -4,6 +4,7 @@ import io.stave.Compression;
 import io.stave.Durability;
 import io.stave.MergePolicy;
 import io.stave.Options;
+import io.stave.Stave;
 import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.IndexMemory;
 import io.stave.engine.common.IndexSettings;
@@ -108,6 +109,7 @@ record Configuration(
         IndexSettings index = settings.index();
         return String.format(
                 "%s, segments of %d, blobs above %d, compression %s, %s merges, image from %d keys, drop steps of %d,"
+                        + " large commits from %d,"
                         + " index of %d, bulk fill %b, sorted view %b, dead ranges %b, locations %b",
                 options.durability(),
                 options.segmentLength(),
@@ -116,6 +118,7 @@ record Configuration(
                 options.mergePolicy().isAutomatic() ? "automatic" : "manual",
                 settings.imageKeys(),
                 settings.dropStepKeys(),
+                settings.largeBytes(),
                 index.memory().limit(),
                 index.fillMisses() < Integer.MAX_VALUE,
                 index.viewSeeks() < Integer.MAX_VALUE,
@@ -138,6 +141,11 @@ record Configuration(
                 dice.of(2, 32, Integer.MAX_VALUE),
                 !dice.oneIn(4));
         long imageKeys = savesImage && !dice.oneIn(8) ? 2 : EngineSettings.DEFAULT.imageKeys();
-        return new EngineSettings(scheduler, imageKeys, NanoClock.SYSTEM, index, dice.of(2, 16, 2048));
+        return new EngineSettings(scheduler, imageKeys, NanoClock.SYSTEM, index)
+                .withDropStepKeys(dice.of(2, 16, 2048))
+                .withLargeBytes(
+                        volumeBytes == LARGE_VOLUME && keys < 1000 && dice.oneIn(3)
+                                ? dice.of(600, 5000)
+                                : Stave.MAX_VALUE_LENGTH);
     }
 }

@@ -41,6 +41,10 @@ final class Reads {
                 try (Scan scan = scan(view, keys.around(key, dice), dice)) {
                     seen.calledBy(scan.toString());
                     scan.advance(dice.upTo(2 * keys.count()), seen);
+                    if (dice.oneIn(4)) {
+                        scan.seek(key, keys.key(key));
+                        scan.advance(dice.upTo(20), seen);
+                    }
                 }
             }
         }

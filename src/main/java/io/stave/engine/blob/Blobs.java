@@ -44,6 +44,7 @@ public final class Blobs {
     private final BackgroundErrorHandler errorHandler;
     private final BlobCommit commit;
     private final Options options;
+    private final int largeBytes;
     private final Uploads uploads;
     private final StoreLog logger;
     private final ObsoleteFiles obsoleteFiles;
@@ -57,6 +58,7 @@ public final class Blobs {
         this.space = store.space;
         this.errorHandler = store.errorHandler;
         this.commit = commit;
+        this.largeBytes = store.settings.largeBytes();
         this.options = store.options;
         this.uploads = new Uploads(this, directory, commit, options);
         this.logger = store.logger;
@@ -80,9 +82,24 @@ public final class Blobs {
 
     /** Writes a value as a blob. Returns its version, or 0 if the condition failed. */
     public long put(KeyBytes key, ByteBuffer value, Condition condition, WriteOptions writeOptions) {
-        BlobTarget target = target(key, writeOptions);
+        return commit(target(key, writeOptions), write(value), condition);
+    }
+
+    /** Begins the blobs of a batch or transaction. The caller closes the result after the commit. */
+    public StagedBlobs stage() {
+        return new StagedBlobs(this, largeBytes);
+    }
+
+    /** Deletes a blob that no record refers to. A stopped store leaves it to the next open (I8). */
+    void discard(BlobReference blob) {
+        if (!errorHandler.failed()) {
+            delete(blob.id());
+        }
+    }
+
+    /** Writes and fsyncs a blob, to which no record refers yet. */
+    BlobReference write(ByteBuffer value) {
         BlobOutput output = create(value.remaining());
-        BlobReference blob;
         try (output) {
             int at = 0;
             for (int index = 0; at < value.remaining(); index++) {
@@ -90,12 +107,11 @@ public final class Blobs {
                 int unused = output.write(index, BlobOutput.onHeap(value.slice(value.position() + at, length)));
                 at += length;
             }
-            blob = output.finish(value.remaining());
+            return output.finish(value.remaining());
         } catch (IOException e) {
             delete(output.id());
             throw failed("writing a blob", e);
         }
-        return commit(target, blob, condition);
     }
 
     /** Opens a streaming writer. */

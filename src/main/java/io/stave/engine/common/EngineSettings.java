@@ -1,5 +1,6 @@
 package io.stave.engine.common;
 
+import io.stave.Stave;
 import java.util.function.LongSupplier;
 
 /**
@@ -8,9 +9,11 @@ import java.util.function.LongSupplier;
  * @param imageKeys the number of keys from which a store saves a keydir image
  * @param clock paces merges and writers, and times the queue of transactions
  * @param dropStepKeys the number of keys in one step of finishing a drop
+ * @param largeBytes in a batch or transaction, longer values become blobs. Records that are an eighth longer together
+ *     are copied off-heap
  */
 public record EngineSettings(
-        Scheduler scheduler, long imageKeys, NanoClock clock, IndexSettings index, int dropStepKeys) {
+        Scheduler scheduler, long imageKeys, NanoClock clock, IndexSettings index, int dropStepKeys, int largeBytes) {
 
     public static final EngineSettings DEFAULT =
             new EngineSettings(Scheduler.SHARED, 250_000, NanoClock.SYSTEM, IndexSettings.DEFAULT);
@@ -19,7 +22,7 @@ public record EngineSettings(
 
     /** The conditions of a step of this size hold the writers' lock for under 1 ms. */
     public EngineSettings(Scheduler scheduler, long imageKeys, NanoClock clock, IndexSettings index) {
-        this(scheduler, imageKeys, clock, index, 2048);
+        this(scheduler, imageKeys, clock, index, 2048, Stave.MAX_VALUE_LENGTH);
     }
 
     public static EngineSettings of(boolean inline) {
@@ -27,15 +30,19 @@ public record EngineSettings(
     }
 
     public EngineSettings withImageKeys(long keys) {
-        return new EngineSettings(scheduler, keys, clock, index, dropStepKeys);
+        return new EngineSettings(scheduler, keys, clock, index, dropStepKeys, largeBytes);
     }
 
     public EngineSettings withIndex(IndexSettings other) {
-        return new EngineSettings(scheduler, imageKeys, clock, other, dropStepKeys);
+        return new EngineSettings(scheduler, imageKeys, clock, other, dropStepKeys, largeBytes);
     }
 
     public EngineSettings withDropStepKeys(int keys) {
-        return new EngineSettings(scheduler, imageKeys, clock, index, keys);
+        return new EngineSettings(scheduler, imageKeys, clock, index, keys, largeBytes);
+    }
+
+    public EngineSettings withLargeBytes(int bytes) {
+        return new EngineSettings(scheduler, imageKeys, clock, index, dropStepKeys, bytes);
     }
 
     /** Whether the store leaves out work that depends on timing, such as automatic merges. Tests trigger that work. */

@@ -33,7 +33,6 @@ public final class EagerInitialization {
             "io.stave.engine.query.range.CursorReadAhead",
             "io.stave.engine.read.VersionedValue",
             "io.stave.engine.transaction.Backend$Memory",
-            "io.stave.engine.transaction.BufferedWrite",
             "io.stave.engine.transaction.RetryLoop",
             "io.stave.engine.write.Write$Condition",
             "io.stave.engine.write.WriteRequest$State");

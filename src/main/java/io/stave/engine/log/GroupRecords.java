@@ -6,17 +6,21 @@ import io.stave.engine.format.hint.HintWriter;
 import io.stave.engine.format.segment.DropChanges;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.RecordKind;
+import io.stave.engine.io.Mapping;
+import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.Key;
 import io.stave.engine.keydir.KeySlice;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.segments.Overlay;
 import io.stave.internal.Bounds;
+import java.io.UncheckedIOException;
 import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -105,6 +109,9 @@ public final class GroupRecords {
 
     private boolean lent;
 
+    /** The memory of the buffer if that is not on the heap. */
+    private @Nullable Mapping offHeap;
+
     /** The segment offset that corresponds to position 0 of the buffer. */
     private long segmentOffset;
 
@@ -126,6 +133,32 @@ public final class GroupRecords {
         low = new int[capacity];
         next = new int[capacity];
         newest = buckets(capacity);
+    }
+
+    /** Returns an instance that keeps {@code bytes} of records off-heap, or on the heap if there is no such memory. */
+    public static GroupRecords offHeap(StoreDirectory directory, int bytes) {
+        GroupRecords group = new GroupRecords();
+        try {
+            Mapping memory = directory.allocate((long) FIRST + bytes);
+            group.offHeap = memory;
+            group.use(memory.buffer().duplicate().order(ByteOrder.LITTLE_ENDIAN));
+        } catch (UncheckedIOException e) {
+            // The heap may still have room.
+        }
+        return group;
+    }
+
+    /** If so, the instance is not reused, and must be {@linkplain #free freed}. */
+    public boolean isOffHeap() {
+        return offHeap != null;
+    }
+
+    /** Frees the records of an off-heap instance. Its overlay stays valid. */
+    public void free() {
+        buffer = initial; // so that a late read cannot crash the JVM
+        records = initial;
+        key.at(initial, 0, 0);
+        Objects.requireNonNull(offHeap).release();
     }
 
     private static int[] buckets(int capacity) {
@@ -480,12 +513,9 @@ public final class GroupRecords {
     }
 
     /** Whether record {@code i} has this key, and not just its fingerprint. */
-    @SuppressWarnings("ByteBufferBackingArray") // allocated here
     public boolean hasKey(int i, KeyBytes wanted) {
-        int keyAt = RecordFormat.keyPosition(records, at[i]);
-        int keyEnd = keyAt + RecordFormat.keyLength(records, at[i]);
-        return Arrays.equals(
-                records.array(), keyAt, keyEnd, wanted.array(), wanted.offset(), wanted.offset() + wanted.length());
+        byte[] own = copyKey(i);
+        return Arrays.equals(own, 0, own.length, wanted.array(), wanted.offset(), wanted.offset() + wanted.length());
     }
 
     public boolean isBlob(int i) {
@@ -493,10 +523,10 @@ public final class GroupRecords {
     }
 
     /** Returns a copy of the value of put {@code i}. */
-    @SuppressWarnings("ByteBufferBackingArray") // allocated here
     public byte[] copyValue(int i) {
-        int recordEnd = at[i] + length[i];
-        return Arrays.copyOfRange(records.array(), recordEnd - RecordFormat.valueLength(records, at[i]), recordEnd);
+        byte[] copy = new byte[RecordFormat.valueLength(records, at[i])];
+        records.get(at[i] + length[i] - copy.length, copy);
+        return copy;
     }
 
     /** The blob that record {@code i} refers to, or null if its value is inline. */

@@ -64,12 +64,12 @@ final class ApiBackend implements Backend {
         Batch batch = new Batch();
         versions.forEach(batch::require);
         writes.dropped().forEach(range -> batch.dropRange(range.from(), range.to()));
-        writes.all().forEach((key, write) -> {
+        writes.all().forEach(write -> {
             byte[] value = write.value();
             if (value == null) {
-                batch.delete(key);
+                batch.delete(write.key());
             } else {
-                batch.put(key, ByteBuffer.wrap(value), write.expiry());
+                batch.put(write.key(), value, write.expiry());
             }
         });
         return store.apply(batch, options).applied();

@@ -1,6 +1,7 @@
 package io.stave.engine.transaction;
 
 import io.stave.BlobReader;
+import io.stave.Stave;
 import io.stave.WriteOptions;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.read.VersionedValue;
@@ -26,6 +27,11 @@ sealed interface Backend extends AutoCloseable permits EngineBackend, ApiBackend
     default void ensureOpen() {}
 
     ExpiryClock clock();
+
+    /** The size limit of the attempt. */
+    default long maxBytes() {
+        return Stave.MAX_BATCH_BYTES;
+    }
 
     /** Reads a key for the first time. The array is retained. */
     VersionedValue read(byte[] key, boolean withValue);

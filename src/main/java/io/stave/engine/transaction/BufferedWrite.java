@@ -1,23 +1,75 @@
 package io.stave.engine.transaction;
 
+import io.stave.Stave;
 import io.stave.WriteOptions;
+import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.segment.RecordFormat;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A write that an attempt has not committed yet.
- *
- * @param value null for a delete
- * @param expiry a time to live in these options starts at the commit
- */
-@SuppressWarnings("ArrayRecordComponent") // never compared or hashed
-record BufferedWrite(byte @Nullable [] value, WriteOptions expiry) {
+/** A write that an attempt has not committed yet. Writes of one key are equal, so a map needs no separate keys. */
+final class BufferedWrite implements Comparable<BufferedWrite> {
 
-    static final BufferedWrite DELETE = new BufferedWrite(null, WriteOptions.defaults());
+    private final byte[] key;
+    private byte @Nullable [] value;
+    private WriteOptions expiry;
+
+    /** The arrays are retained. */
+    BufferedWrite(byte[] key, byte @Nullable [] value, WriteOptions expiry) {
+        this.key = key;
+        this.value = value;
+        this.expiry = expiry;
+    }
+
+    static BufferedWrite delete(byte[] key) {
+        return new BufferedWrite(key, null, WriteOptions.defaults());
+    }
+
+    byte[] key() {
+        return key;
+    }
+
+    /** Null for a delete. */
+    byte @Nullable [] value() {
+        return value;
+    }
+
+    /** A time to live in these options starts at the commit. */
+    WriteOptions expiry() {
+        return expiry;
+    }
+
+    void replaceWith(BufferedWrite later) {
+        value = later.value;
+        expiry = later.expiry;
+    }
 
     /** The size of its record, as a batch counts it. */
-    long bytes(int keyLength) {
+    int bytes() {
+        int length = value == null ? 0 : value.length;
         boolean expires = expiry.timeToLive() != null || expiry.expiry() != null;
-        return (long) RecordFormat.length(keyLength, 0, expires) + (value == null ? 0 : value.length);
+        return RecordFormat.length(
+                key.length, length > Stave.MAX_VALUE_LENGTH ? BlobReference.LENGTH : length, expires);
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof BufferedWrite that && Arrays.equals(key, that.key);
+    }
+
+    /** {@code Arrays.hashCode} gives consecutive numbers only a few values. */
+    @Override
+    public int hashCode() {
+        int hash = 0;
+        for (byte each : key) {
+            hash = (hash + each) * 0x9E3779B1;
+        }
+        return hash;
+    }
+
+    /** Keeps a map fast if hashes collide. */
+    @Override
+    public int compareTo(BufferedWrite other) {
+        return Arrays.compare(key, other.key);
     }
 }

@@ -4,30 +4,25 @@ import io.stave.BlobReader;
 import io.stave.Durability;
 import io.stave.Stave;
 import io.stave.WriteOptions;
+import io.stave.engine.blob.StagedBlobs;
 import io.stave.engine.common.ExpiryClock;
-import io.stave.engine.common.KeyBytes;
-import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.query.range.StoreRange;
 import io.stave.engine.read.VersionedValue;
 import io.stave.engine.write.ReadSet;
 import io.stave.engine.write.Write;
-import io.stave.engine.write.Write.Condition;
 import io.stave.engine.write.WriteRequest;
 import io.stave.internal.Bounds;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Runs an attempt on the engine, where it reads pending writes and can read ranges. */
-@SuppressWarnings("ByteBufferBackingArray") // keys wrap whole arrays
 sealed class EngineBackend implements Backend permits SnapshotBackend {
 
     final TransactionContext context;
     private final ReadSet reads;
 
-    /** An update reads one key, and writes at most that one. Unlike in a transaction, its value may become a blob. */
+    /** An update reads one key, and writes at most that one. Its value becomes a blob as that of a put does. */
     private final boolean isUpdate;
 
     private long lastVersionRead;
@@ -55,6 +50,11 @@ sealed class EngineBackend implements Backend permits SnapshotBackend {
 
     StoreRange published(Bounds bounds) {
         return context.range(bounds);
+    }
+
+    @Override
+    public long maxBytes() {
+        return context.maxBytes();
     }
 
     @Override
@@ -98,37 +98,24 @@ sealed class EngineBackend implements Backend permits SnapshotBackend {
     public boolean commit(WriteBuffer writes, WriteOptions options, Runnable onAdmission) {
         Durability asked = options.durability();
         Durability durability = asked == null ? context.store().durability() : asked;
-        List<Write> records = new ArrayList<>(writes.all().size());
-        List<Bounds> dropped = writes.dropped();
-        if (!dropped.isEmpty()) {
-            boolean silent = context.drops().admit();
-            dropped.forEach(range -> records.add(Write.drop(range, silent, durability)));
-        }
-        long now = context.clock().now();
-        for (Map.Entry<ByteBuffer, BufferedWrite> write : writes.all().entrySet()) {
-            byte[] key = write.getKey().array();
-            byte[] value = write.getValue().value();
-            if (isUpdate && value != null && context.isBlobLength().test(value.length)) {
-                WriteOptions how = write.getValue().expiry().durability(durability);
-                return context.store().compareAndSet(key, lastVersionRead, value, how) != Stave.NO_VERSION;
+        if (isUpdate && !writes.isEmpty()) {
+            BufferedWrite only = writes.all().iterator().next();
+            byte[] value = only.value();
+            if (value != null && context.blobs().isBlobLength(value.length)) {
+                WriteOptions how = only.expiry().durability(durability);
+                return context.store().compareAndSet(only.key(), lastVersionRead, value, how) != Stave.NO_VERSION;
             }
-            records.add(record(KeyBytes.of(key), write.getValue(), now, durability));
         }
-        WriteRequest request = WriteRequest.commit(reads, records, !isUpdate, durability, onAdmission);
-        boolean applied = submit(request);
-        committedVersion = applied && !records.isEmpty() ? request.result().version(records.size() - 1) : 0;
-        return applied;
-    }
-
-    private Write record(KeyBytes key, BufferedWrite write, long now, Durability durability) {
-        Fingerprint fingerprint = context.reads().fingerprint(key);
-        byte[] value = write.value();
-        if (value == null) {
-            return Write.delete(key, fingerprint, Condition.ALWAYS, Stave.NO_VERSION, durability);
+        try (StagedBlobs blobs = context.blobs().stage()) {
+            CommitRecords records = new CommitRecords(context, writes, blobs, durability);
+            // A small commit is copied under the writers' lock, where no key should be hashed.
+            List<Write> prepared = records.bytes() > WriteRequest.LARGE ? records : new ArrayList<>(records);
+            WriteRequest request =
+                    WriteRequest.commit(reads, prepared, records.bytes(), !isUpdate, durability, onAdmission);
+            boolean applied = submit(blobs.referredBy(request));
+            committedVersion = applied && !records.isEmpty() ? request.result().version(records.size() - 1) : 0;
+            return applied;
         }
-        long expiry = context.clock().expiry(write.expiry(), now);
-        return Write.put(
-                key, fingerprint, ByteBuffer.wrap(value), expiry, Condition.ALWAYS, Stave.NO_VERSION, durability);
     }
 
     @Override

@@ -109,7 +109,7 @@ final class SnapshotBackend extends EngineBackend {
     /** Returns false if a damaged key, or a range that is to be dropped, has already been written. */
     private boolean watchWrites(WriteBuffer writes) {
         long begun = snapshot.version();
-        for (ByteBuffer key : writes.all().keySet()) {
+        for (ByteBuffer key : writes.keys()) {
             try {
                 reads().require(key.array(), snapshot.versioned(key.array(), false), begun);
             } catch (CorruptionException | StoreIOException e) {
@@ -134,8 +134,7 @@ final class SnapshotBackend extends EngineBackend {
         Drops later = snapshot.laterDrops();
         return !later.isEmpty()
                 && (writes.dropped().stream().anyMatch(later::overlap)
-                        || writes.all().keySet().stream()
-                                .anyMatch(key -> later.covering(KeyBytes.of(key.array())) != null));
+                        || writes.keys().stream().anyMatch(key -> later.covering(KeyBytes.of(key.array())) != null));
     }
 
     /** Reads only the newer segments. A tombstone counts if it has changed something, unlike those of an older drop. */

@@ -152,23 +152,22 @@ final class TransactionAttempt implements Attempt<ReadView, WriteOptions>, ReadV
     @Override
     public void write(byte[] key, byte @Nullable [] value, WriteOptions options) {
         check(key);
-        if (value != null && value.length > Stave.MAX_VALUE_LENGTH) {
-            throw new IllegalArgumentException("value of " + value.length + " bytes exceeds the limit of "
-                    + Stave.MAX_VALUE_LENGTH + " in a transaction");
-        }
         if (options.durability() != null) {
             throw new IllegalArgumentException("durability applies to the whole transaction: pass "
                     + options.durability() + (owner == null ? " to commit instead" : " to Stave.transaction instead"));
         }
-        BufferedWrite write =
-                value == null ? BufferedWrite.DELETE : new BufferedWrite(value.clone(), expiry(key, options));
-        grow(writes.growth(key, write));
-        writes.put(key.clone(), write);
+        BufferedWrite write = newWrite(key, value == null ? null : value.clone(), options);
+        grow(writes.growth(write));
+        writes.put(write);
     }
 
     /** Like {@link #write}, but without its limits, and the value is retained. */
     void buffer(byte[] key, byte @Nullable [] value, WriteOptions options) {
-        writes.put(key.clone(), value == null ? BufferedWrite.DELETE : new BufferedWrite(value, expiry(key, options)));
+        writes.put(newWrite(key, value, options));
+    }
+
+    private BufferedWrite newWrite(byte[] key, byte @Nullable [] value, WriteOptions options) {
+        return new BufferedWrite(key.clone(), value, value == null ? WriteOptions.defaults() : expiry(key, options));
     }
 
     private WriteOptions expiry(byte[] key, WriteOptions options) {
@@ -198,16 +197,16 @@ final class TransactionAttempt implements Attempt<ReadView, WriteOptions>, ReadV
         long bytes = readBytes + writes.bytes();
         try (Range.Cursor<byte[]> cursor = range(bounds).keys()) {
             for (byte[] key : cursor) {
-                bytes += writes.growth(key, BufferedWrite.DELETE);
-                if (bytes > Stave.MAX_BATCH_BYTES) {
+                bytes += writes.growth(BufferedWrite.delete(key));
+                if (bytes > backend.maxBytes()) {
                     throw new IllegalArgumentException("deleting the range would exceed the limit of "
-                            + Stave.MAX_BATCH_BYTES + " bytes per transaction, after " + keys.size() + " keys: delete"
-                            + " smaller ranges, or delete it outside a transaction, which is not atomic");
+                            + backend.maxBytes() + " bytes per transaction, after " + keys.size() + " keys: delete"
+                            + " smaller ranges, drop the range instead, or raise Options.batchBytes");
                 }
                 keys.add(key);
             }
         }
-        keys.forEach(key -> writes.put(key, BufferedWrite.DELETE));
+        keys.forEach(key -> writes.put(BufferedWrite.delete(key)));
         if (!keys.isEmpty()) {
             writes.hide(bounds);
         }
@@ -253,7 +252,7 @@ final class TransactionAttempt implements Attempt<ReadView, WriteOptions>, ReadV
     /** Throws if the attempt cannot grow by this many bytes. It then never commits, since it would be incomplete. */
     private void grow(long more) {
         long bytes = readBytes + writes.bytes() + more;
-        if (bytes > Stave.MAX_BATCH_BYTES && refusedBytes == 0) {
+        if (bytes > backend.maxBytes() && refusedBytes == 0) {
             refusedBytes = bytes;
         }
         checkSize();
@@ -263,8 +262,9 @@ final class TransactionAttempt implements Attempt<ReadView, WriteOptions>, ReadV
     void checkSize() {
         if (refusedBytes != 0) {
             throw new IllegalArgumentException("the writes of the transaction and the keys that it has read take "
-                    + refusedBytes + " bytes, which exceeds the limit of " + Stave.MAX_BATCH_BYTES
-                    + ", so nothing is written. Split it into several, or use a snapshot for the reads"
+                    + refusedBytes + " bytes, which exceeds the limit of " + backend.maxBytes()
+                    + ", so nothing is written. Split it into several, use a snapshot for the reads, or raise"
+                    + " Options.batchBytes"
                     + (rangesRead() == null
                             ? ""
                             : ". Note that a cursor also returns the keys that are put ahead of it"));
@@ -301,7 +301,7 @@ final class TransactionAttempt implements Attempt<ReadView, WriteOptions>, ReadV
 
     /** Must not be modified. */
     Set<ByteBuffer> keysWritten() {
-        return writes.all().keySet();
+        return writes.keys();
     }
 
     /** The ranges that were read, or null if there are none. */

@@ -1,6 +1,7 @@
 package io.stave.engine.transaction;
 
 import io.stave.Stave;
+import io.stave.engine.blob.Blobs;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.query.range.LiveKeys;
@@ -12,7 +13,6 @@ import io.stave.engine.write.WriteQueue;
 import io.stave.engine.write.WriteRequest;
 import io.stave.internal.Bounds;
 import java.util.function.Consumer;
-import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -23,7 +23,7 @@ import java.util.function.Supplier;
  * @param snapshots opens the snapshot of a handle
  * @param published returns the sequence up to which all writes are visible
  * @param submit applies a request, and waits for its group
- * @param isBlobLength whether a value of this length belongs in a blob
+ * @param maxBytes the size limit of a transaction
  */
 public record TransactionContext(
         Stave store,
@@ -35,7 +35,8 @@ public record TransactionContext(
         Supplier<SnapshotHandle> snapshots,
         LongSupplier published,
         Consumer<WriteRequest> submit,
-        IntPredicate isBlobLength,
+        Blobs blobs,
+        long maxBytes,
         DropAdmission drops,
         TurnQueue turns) {
 

@@ -3,11 +3,15 @@ package io.stave.engine.transaction;
 import io.stave.engine.format.segment.Drop;
 import io.stave.internal.Bounds;
 import java.nio.ByteBuffer;
+import java.util.AbstractSet;
+import java.util.Collection;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -16,10 +20,9 @@ import org.jspecify.annotations.Nullable;
  * {@code first()} and {@code delete} would skip ever more of them, so the buffer also remembers the <em>hidden</em>
  * intervals, in which every key of the store is one that the attempt has written.
  */
-@SuppressWarnings("ByteBufferBackingArray") // keys wrap whole arrays
 final class WriteBuffer {
 
-    private final Map<ByteBuffer, BufferedWrite> writes = new LinkedHashMap<>();
+    private final Map<BufferedWrite, BufferedWrite> writes = new LinkedHashMap<>();
     private long bytes;
 
     /** The keys of the puts. Built for the first cursor, so that other transactions do not sort. */
@@ -40,8 +43,23 @@ final class WriteBuffer {
     }
 
     /** The writes in the order of their keys' first writes. Must not be modified. */
-    Map<ByteBuffer, BufferedWrite> all() {
-        return writes;
+    Collection<BufferedWrite> all() {
+        return writes.keySet();
+    }
+
+    /** A view of their keys. */
+    Set<ByteBuffer> keys() {
+        return new AbstractSet<>() {
+            @Override
+            public Iterator<ByteBuffer> iterator() {
+                return all().stream().map(write -> ByteBuffer.wrap(write.key())).iterator();
+            }
+
+            @Override
+            public int size() {
+                return writes.size();
+            }
+        };
     }
 
     /** The size of the records. */
@@ -53,23 +71,26 @@ final class WriteBuffer {
     @Nullable
     BufferedWrite get(byte[] key) {
         BufferedWrite written = written(key);
-        return written == null && dropped != null && dropped.contains(key) ? BufferedWrite.DELETE : written;
+        return written == null && dropped != null && dropped.contains(key) ? BufferedWrite.delete(key) : written;
     }
 
     private @Nullable BufferedWrite written(byte[] key) {
-        return writes.isEmpty() ? null : writes.get(ByteBuffer.wrap(key));
+        return writes.isEmpty() ? null : writes.get(BufferedWrite.delete(key));
     }
 
     /** By how much {@link #put} would change {@link #bytes}. */
-    long growth(byte[] key, BufferedWrite write) {
-        BufferedWrite replaced = written(key);
-        return write.bytes(key.length) - (replaced == null ? 0 : replaced.bytes(key.length));
+    long growth(BufferedWrite write) {
+        BufferedWrite replaced = writes.get(write);
+        return write.bytes() - (replaced == null ? 0 : replaced.bytes());
     }
 
-    /** The array is retained. */
-    void put(byte[] key, BufferedWrite write) {
-        BufferedWrite replaced = writes.put(ByteBuffer.wrap(key), write);
-        bytes += write.bytes(key.length) - (replaced == null ? 0 : replaced.bytes(key.length));
+    void put(BufferedWrite write) {
+        byte[] key = write.key();
+        BufferedWrite replaced = writes.putIfAbsent(write, write);
+        bytes += write.bytes() - (replaced == null ? 0 : replaced.bytes());
+        if (replaced != null) {
+            replaced.replaceWith(write);
+        }
         if (sortedPuts != null && write.value() != null) {
             sortedPuts.add(key);
         } else if (sortedPuts != null) {
@@ -94,9 +115,9 @@ final class WriteBuffer {
 
     private NavigableSet<byte[]> sortPuts() {
         NavigableSet<byte[]> sorted = new TreeSet<>(Bounds::compare);
-        writes.forEach((key, write) -> {
+        all().forEach(write -> {
             if (write.value() != null) {
-                sorted.add(key.array());
+                sorted.add(write.key());
             }
         });
         sortedPuts = sorted;
@@ -106,7 +127,8 @@ final class WriteBuffer {
     /** Drops a range that is not empty. It is retained. */
     void drop(Bounds range) {
         for (byte[] key = firstPut(range); key != null; key = firstPut(range)) {
-            bytes -= Objects.requireNonNull(writes.remove(ByteBuffer.wrap(key))).bytes(key.length);
+            bytes -= Objects.requireNonNull(writes.remove(BufferedWrite.delete(key)))
+                    .bytes();
             Objects.requireNonNull(sortedPuts).remove(key);
         }
         dropped = dropped == null ? new Intervals() : dropped;

@@ -111,6 +111,8 @@ final class GroupQueue {
         }
         if (!group.large) {
             recycle(group);
+        } else if (group.records.isOffHeap()) {
+            group.records.free();
         } else if (!failed) { // a failed request may retry with the same records
             recycle(new WriteGroup(group.records, false));
         }

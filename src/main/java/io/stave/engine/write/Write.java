@@ -106,6 +106,19 @@ public final class Write extends NewRecord {
         return new Write(RecordKind.BLOB, condition, expectedVersion, key, fingerprint, reference, expiry, durability);
     }
 
+    /** Creates an unconditional put: of the blob if there is a {@code reference}, or else of the value. */
+    public static Write of(
+            KeyBytes key,
+            Fingerprint fingerprint,
+            ByteBuffer value,
+            @Nullable ByteBuffer reference,
+            long expiry,
+            Durability durability) {
+        return reference == null
+                ? put(key, fingerprint, value, expiry, Condition.ALWAYS, 0, durability)
+                : blob(key, fingerprint, reference, expiry, Condition.ALWAYS, 0, durability);
+    }
+
     public static Write delete(
             KeyBytes key, Fingerprint fingerprint, Condition condition, long expectedVersion, Durability durability) {
         return new Write(

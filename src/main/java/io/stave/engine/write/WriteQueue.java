@@ -10,6 +10,7 @@ import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.NanoClock;
 import io.stave.engine.common.Worker;
 import io.stave.engine.disk.DiskSpace;
+import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.lock.Leadership;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
@@ -58,6 +59,11 @@ public final class WriteQueue {
     private static final int PROCESSORS = Runtime.getRuntime().availableProcessors();
 
     private final GroupCommit groupCommit;
+    private final StoreDirectory directory;
+
+    /** A larger request is copied off-heap, since its caller already holds it on the heap. */
+    private final int maxHeapBytes;
+
     private final Conditions conditions;
     private final DiskSpace space;
     private final BackgroundErrorHandler errorHandler;
@@ -96,6 +102,8 @@ public final class WriteQueue {
      * @param asyncLimit the maximum bytes of asynchronous writes in flight
      */
     public WriteQueue(Storage store, GroupCommit groupCommit, int groupLimit, long asyncLimit, long nextSequence) {
+        this.directory = store.directory;
+        this.maxHeapBytes = store.settings.largeBytes() / 8 * 9;
         this.groupCommit = groupCommit;
         this.conditions = new Conditions(store.reads, store.clock, lock);
         this.space = store.space;
@@ -123,6 +131,8 @@ public final class WriteQueue {
             return commit(request);
         } catch (StoreFailedException e) {
             throw errorHandler.reported(e);
+        } finally {
+            request.freeCopy();
         }
     }
 
@@ -189,6 +199,14 @@ public final class WriteQueue {
      * conditions.
      */
     public <R> CompletableFuture<R> writeAsync(WriteRequest request, Overflow overflow, Supplier<R> result) {
+        try {
+            return enqueue(request, overflow, result);
+        } finally {
+            request.freeCopy();
+        }
+    }
+
+    private <R> CompletableFuture<R> enqueue(WriteRequest request, Overflow overflow, Supplier<R> result) {
         StackGuard.ensureRoom();
         completer.ensureProgress(); // before the write joins a group
         if (request.isLarge()) {
@@ -305,7 +323,9 @@ public final class WriteQueue {
 
     /** Does the work that can be done outside the lock, before each attempt to join. */
     private void prepare(WriteRequest request) {
-        if (request.needsBuffer()) {
+        if (request.lacksCopy() && request.bytes() > maxHeapBytes) {
+            request.copyTo(GroupRecords.offHeap(directory, request.bytes()));
+        } else if (request.lacksCopy() && request.isLarge()) {
             GroupRecords spare;
             lock.lock();
             try {

@@ -3,10 +3,9 @@ package io.stave.engine.write;
 import io.stave.Batch;
 import io.stave.BatchResult;
 import io.stave.Durability;
-import io.stave.Stave;
 import io.stave.StaveException;
+import io.stave.StoreFailedException;
 import io.stave.WriteOptions;
-import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.segment.Drop;
 import io.stave.engine.keydir.Fingerprint;
@@ -47,11 +46,11 @@ public final class WriteRequest {
     /** Run by the leader after the group is published. Set only for barriers. */
     private final @Nullable Runnable task;
 
-    /** The caller's batch, or null for a single write or a barrier. */
-    private final @Nullable Batch source;
+    /** The caller's batch, or null. */
+    private final @Nullable BatchWrites batch;
 
-    /** The batch, until it has been converted into writes and conditions. */
-    private @Nullable Translation batch;
+    /** Whether the batch has been converted into writes and conditions. */
+    private boolean translated;
 
     /** What the request's transaction or update has read, or null if there is none. */
     private @Nullable ReadSet reads;
@@ -83,6 +82,7 @@ public final class WriteRequest {
 
     // The outcome, determined under the lock.
     private long firstSequence;
+    private boolean joined;
     private boolean absent;
     private @Nullable WriteGroup dependsOn;
     private int failedCondition = BatchResult.NONE;
@@ -109,7 +109,7 @@ public final class WriteRequest {
             int bytes,
             List<Write> writes,
             List<Write> conditions,
-            @Nullable Translation batch,
+            @Nullable BatchWrites batch,
             @Nullable Runnable task) {
         this.durability = durability;
         this.count = count;
@@ -117,7 +117,6 @@ public final class WriteRequest {
         this.writes = writes;
         this.conditions = conditions;
         this.batch = batch;
-        this.source = batch == null ? null : batch.batch();
         this.isBatch = batch != null;
         this.task = task;
     }
@@ -131,20 +130,14 @@ public final class WriteRequest {
         return request;
     }
 
-    /**
-     * Creates a request for a batch. All its times to live start now, so equal ones expire together.
-     *
-     * @param drops called before the first drop of the batch, if it has one
-     */
-    public static WriteRequest of(
-            Batch batch, ReadPath reads, ExpiryClock clock, Durability durability, DropAdmission drops) {
+    public static WriteRequest of(BatchWrites batch) {
         return new WriteRequest(
-                durability,
-                batch.count(),
-                (int) batch.bytes(),
+                batch.durability(),
+                batch.source().count(),
+                (int) batch.source().bytes(),
                 new ArrayList<>(),
                 new ArrayList<>(),
-                new Translation(batch, reads, clock, clock.now(), drops),
+                batch,
                 null);
     }
 
@@ -160,24 +153,23 @@ public final class WriteRequest {
      * group, because the retry can read the pending writes.
      *
      * @param writes unconditional writes; none to only validate the reads
+     * @param bytes at least the total length of their records
      * @param onAdmission runs once the reads are validated and the writes have their place in the log, before any wait
      */
     public static WriteRequest commit(
-            ReadSet reads, List<Write> writes, boolean isBatch, Durability durability, Runnable onAdmission) {
-        int bytes = 0;
-        boolean onlyDeletes = true;
-        for (Write write : writes) {
-            bytes += write.recordLength();
-            onlyDeletes &= !write.isPut();
-        }
+            ReadSet reads,
+            List<Write> writes,
+            int bytes,
+            boolean isBatch,
+            Durability durability,
+            Runnable onAdmission) {
         WriteRequest request =
                 new WriteRequest(durability, writes.size(), bytes, writes, reads.conditions(), null, null);
         request.reads = reads;
         request.validates = true;
         request.onAdmission = onAdmission;
         request.isBatch = isBatch;
-        request.onlyDeletes = onlyDeletes;
-        writes.forEach(request::noteDrop);
+        writes.forEach(request::note);
         return request;
     }
 
@@ -221,6 +213,11 @@ public final class WriteRequest {
         return failedCondition == BatchResult.NONE;
     }
 
+    /** False only if its records are certainly not in the log. Call it after the write has returned or thrown. */
+    public boolean mayBeWritten() {
+        return joined && (failure == null || failure instanceof StoreFailedException);
+    }
+
     /** Returns the result of a batch request. */
     public BatchResult result() {
         return new BatchResult(applied(), failedCondition, version(), applied() ? count : 0);
@@ -249,7 +246,8 @@ public final class WriteRequest {
         return dropped;
     }
 
-    private void noteDrop(Write write) {
+    private void note(Write write) {
+        onlyDeletes &= !write.isPut();
         if (write.dropped != null) {
             dropped = dropped.isEmpty() ? new ArrayList<>() : dropped;
             dropped.add(write.dropped);
@@ -258,7 +256,7 @@ public final class WriteRequest {
 
     /** Visits each key that it changes one by one, with true for a put and false for a delete. */
     void forEachKey(BiConsumer<ByteBuffer, Boolean> action) {
-        if (source == null) {
+        if (batch == null) {
             for (Write write : writes) {
                 if (!isPurge && write.dropped == null) {
                     action.accept(
@@ -267,7 +265,7 @@ public final class WriteRequest {
             }
             return;
         }
-        source.forEach(new Batch.Visitor() {
+        batch.source().forEach(new Batch.Visitor() {
             @Override
             public void put(ByteBuffer key, ByteBuffer value, WriteOptions options) {
                 action.accept(key, true);
@@ -288,15 +286,24 @@ public final class WriteRequest {
 
     // ---- before the lock
 
-    /** Whether a large request still needs a buffer for its copy. */
-    boolean needsBuffer() {
-        return copied == null && isLarge();
+    /** Whether it has records, which are not in a buffer of their own. */
+    boolean lacksCopy() {
+        return copied == null && count > 0;
+    }
+
+    /** Frees an off-heap copy that has not joined a group. */
+    void freeCopy() {
+        if (copied != null && copied.isOffHeap()) {
+            copied.free();
+            copied = null;
+        }
     }
 
     /** Copies the records of a large request. Throws if memory runs out. */
     void copyTo(GroupRecords memory) {
-        memory.reserve(bytes, count);
         copied = memory;
+        translated = false;
+        memory.reserve(bytes, count);
         for (Write write : writes) {
             add(write);
         }
@@ -304,22 +311,45 @@ public final class WriteRequest {
 
     /** Reads the keys that the conditions refer to. Called outside the lock before each attempt. */
     void prepare(Conditions decisions) {
-        if (batch != null) {
-            batch.translate(this);
-            batch = null;
+        if (batch != null && !translated) {
+            translate(batch);
         }
         for (int i = 0; i < conditions.size(); i++) {
             decisions.read(conditions.get(i));
         }
     }
 
-    private void add(Write write) {
+    /** A blob or the admission of a drop can fail partway, and the request may then be retried. */
+    private void translate(BatchWrites entries) {
+        writes.clear();
+        conditions.clear();
+        dropped = List.of();
+        try {
+            entries.addTo(this);
+            translated = true;
+        } finally {
+            if (!translated) {
+                freeCopy();
+                copied = null;
+            }
+        }
+    }
+
+    /** Adds the next write of a batch, or copies one of any request. */
+    void add(Write write) {
+        if (batch != null) {
+            note(write);
+        }
         if (copied == null) {
             writes.add(write);
         } else {
             // The sequence is filled in when the request joins.
             copied.add(write, 1, copied.count() < count - 1);
         }
+    }
+
+    void require(Write condition) {
+        conditions.add(condition);
     }
 
     // ---- under the lock
@@ -394,6 +424,8 @@ public final class WriteRequest {
         if (firstSequence == 0 && task == null) {
             return null;
         }
+        joined = true;
+        failure = null;
         WriteGroup group;
         if (copied == null) {
             group = groups.groupFor(bytes);
@@ -404,6 +436,7 @@ public final class WriteRequest {
         } else {
             copied.number(firstSequence);
             group = groups.addLarge(copied);
+            copied = copied.isOffHeap() ? null : copied; // the group frees it, so a retry copies again
         }
         if (!dropped.isEmpty()) {
             groups.noteDrop();
@@ -480,63 +513,6 @@ public final class WriteRequest {
         state = now;
         if (waiting != Thread.currentThread()) {
             Platform.unpark(waiting);
-        }
-    }
-
-    /** Converts the entries of a batch into writes and conditions. */
-    private record Translation(Batch batch, ReadPath reads, ExpiryClock clock, long now, DropAdmission drops) {
-
-        void translate(WriteRequest request) {
-            batch.forEach(new Batch.Visitor() {
-                private boolean silent;
-
-                @Override
-                public void dropRange(ByteBuffer from, @Nullable ByteBuffer to) {
-                    silent = request.dropped.isEmpty() ? drops.admit() : silent;
-                    Bounds range = new Bounds(copy(from), to == null ? null : copy(to), false);
-                    Write drop = Write.drop(range, silent, request.durability);
-                    request.noteDrop(drop);
-                    request.add(drop);
-                }
-
-                private static byte[] copy(ByteBuffer bound) {
-                    byte[] copy = new byte[bound.remaining()];
-                    bound.get(copy);
-                    return copy;
-                }
-
-                @Override
-                public void put(ByteBuffer key, ByteBuffer value, WriteOptions options) {
-                    KeyBytes bytes = KeyBytes.of(key);
-                    request.onlyDeletes = false;
-                    request.add(Write.put(
-                            bytes,
-                            reads.fingerprint(bytes),
-                            value,
-                            clock.expiry(options, now),
-                            Write.Condition.ALWAYS,
-                            Stave.NO_VERSION,
-                            request.durability));
-                }
-
-                @Override
-                public void delete(ByteBuffer key) {
-                    KeyBytes bytes = KeyBytes.of(key);
-                    request.add(Write.delete(
-                            bytes,
-                            reads.fingerprint(bytes),
-                            Write.Condition.ALWAYS,
-                            Stave.NO_VERSION,
-                            request.durability));
-                }
-
-                @Override
-                public void require(ByteBuffer key, long expectedVersion) {
-                    KeyBytes bytes = KeyBytes.of(key);
-                    request.conditions.add(
-                            Write.condition(bytes, reads.fingerprint(bytes), expectedVersion, request.durability));
-                }
-            });
         }
     }
 }

@@ -85,7 +85,8 @@ class DelegationTest extends DropStores {
     @Test
     void releasedPutDoesNotUncoverTheOneThatItsDelegatePassedOver() {
         TestNanoClock time = new TestNanoClock();
-        EngineSettings settings = new EngineSettings(Scheduler.INLINE, Long.MAX_VALUE, time, IndexSettings.EAGER, 8);
+        EngineSettings settings =
+                new EngineSettings(Scheduler.INLINE, Long.MAX_VALUE, time, IndexSettings.EAGER).withDropStepKeys(8);
         try (Stave store = Engine.open(disk, OPTIONS, settings)) {
             fill(store, "a", 30, 1);
             endSegment(store);

@@ -32,7 +32,7 @@ class FullDiskDropsTest extends DropStores {
 
     private final TestNanoClock time = new TestNanoClock();
     private final EngineSettings settings =
-            new EngineSettings(Scheduler.INLINE, Long.MAX_VALUE, time, IndexSettings.EAGER, 64);
+            new EngineSettings(Scheduler.INLINE, Long.MAX_VALUE, time, IndexSettings.EAGER).withDropStepKeys(64);
 
     @BeforeEach
     void limitTheDisk() {

@@ -104,7 +104,8 @@ class PurgerTest extends DropStores {
     @Test
     void silentDropThatNoMergeFollowsGetsTombstones() {
         TestNanoClock time = new TestNanoClock();
-        EngineSettings settings = new EngineSettings(Scheduler.INLINE, Long.MAX_VALUE, time, IndexSettings.EAGER, 8);
+        EngineSettings settings =
+                new EngineSettings(Scheduler.INLINE, Long.MAX_VALUE, time, IndexSettings.EAGER).withDropStepKeys(8);
         try (Stave store = Engine.open(disk, OPTIONS, settings)) {
             fill(store, "a", 200, 300);
             store.dropPrefix(bytes("a"));
@@ -127,7 +128,8 @@ class PurgerTest extends DropStores {
         try (Stave store = Engine.open(
                 files,
                 OPTIONS,
-                new EngineSettings(Scheduler.INLINE, Long.MAX_VALUE, new TestNanoClock(), IndexSettings.EAGER, 8))) {
+                new EngineSettings(Scheduler.INLINE, Long.MAX_VALUE, new TestNanoClock(), IndexSettings.EAGER)
+                        .withDropStepKeys(8))) {
             fill(store, "a", 200, 300);
             store.dropPrefix(bytes("a"));
             purge(store);

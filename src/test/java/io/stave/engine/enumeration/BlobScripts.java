@@ -65,4 +65,13 @@ final class BlobScripts {
         script.closeSnapshots();
         script.delete(0);
     }
+
+    /** A blob appears and goes together with the rest of its batch. */
+    static void inBatches(ScriptedStore script) {
+        script.open();
+        script.put(0, 40);
+        script.batch(script.change(1, LARGE), script.change(0, 50));
+        script.useDurability(Durability.OS);
+        script.batch(WriteGenerator.gone(1), script.change(0, LARGE), script.change(0, LARGE + 1));
+    }
 }

@@ -165,7 +165,9 @@ final class ScriptedStore {
         begin("open", List.of());
         StoreDirectory seen = InterceptingDirectory.before(process, (what, file) -> watch.observe());
         Stave opened = Engine.open(
-                seen, options.clock(clock), EngineSettings.of(inline).withDropStepKeys(2));
+                seen,
+                options.clock(clock),
+                EngineSettings.of(inline).withDropStepKeys(2).withLargeBytes(OPTIONS.blobThreshold() + 500));
         StoreInternals.periodicSync(opened).neverIdle();
         store = opened;
         if (killed) {

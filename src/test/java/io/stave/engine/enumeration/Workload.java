@@ -52,6 +52,7 @@ enum Workload {
     RECOVER_KILLED_UNSEALED(RecoveryScripts::killedUnsealed),
     BLOB(BlobScripts::written),
     BLOB_UNSYNCED(BlobScripts::unsynced),
+    BLOB_IN_BATCHES(BlobScripts::inBatches),
     BLOB_UPLOADED(BlobScripts::uploaded),
     BLOB_MERGED(BlobScripts::merged),
     COMPRESSED(MergeScripts::compressed),

@@ -321,11 +321,17 @@ public final class RangeIndex implements IndexMemory.User {
     @SuppressWarnings("NonAtomicVolatileUpdate") // under the lock
     public void publishing(GroupRecords group) {
         assert lock.isHeldByCurrentThread();
-        if (leaves.bytes() > 0 || fill != null) {
+        if (costsARefill(group.count())) {
+            clear(); // even if scans go on, since other writers wait
+        } else if (leaves.bytes() > 0 || fill != null) {
             stamp++;
             expiryDeferred = false;
             applyAll(group, false);
         }
+    }
+
+    private boolean costsARefill(int writes) {
+        return writes > MIN_UNREAD_WRITES + leaves.bytes() / BYTES_PER_UNREAD_WRITE;
     }
 
     /** Called after {@link #publishing} for each range that the group drops. Discards what is known of it. */
@@ -378,7 +384,7 @@ public final class RangeIndex implements IndexMemory.User {
         if (running != null) {
             running.record(change);
         }
-        if (++unreadWrites > MIN_UNREAD_WRITES + leaves.bytes() / BYTES_PER_UNREAD_WRITE) {
+        if (costsARefill(++unreadWrites)) {
             clear();
             return false;
         }

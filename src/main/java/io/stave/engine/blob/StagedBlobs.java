@@ -1,0 +1,49 @@
+package io.stave.engine.blob;
+
+import io.stave.engine.format.blob.BlobReference;
+import io.stave.engine.write.BatchWrites;
+import io.stave.engine.write.WriteRequest;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The blobs of one batch or transaction. They are durable before its records are written, so the commit stays atomic
+ * (I5). Closing deletes them unless a record may refer to them. Not thread-safe.
+ */
+public final class StagedBlobs implements BatchWrites.LargeValues, AutoCloseable {
+
+    private final Blobs blobs;
+    private final int threshold;
+    private final List<BlobReference> staged = new ArrayList<>();
+    private @Nullable WriteRequest request;
+
+    StagedBlobs(Blobs blobs, int threshold) {
+        this.blobs = blobs;
+        this.threshold = threshold;
+    }
+
+    @Override
+    public @Nullable ByteBuffer stage(ByteBuffer value) {
+        if (value.remaining() <= threshold) {
+            return null;
+        }
+        BlobReference blob = blobs.write(value);
+        staged.add(blob);
+        return blob.encode();
+    }
+
+    /** Records the request that refers to them, before it is submitted, and returns it. */
+    public WriteRequest referredBy(WriteRequest commit) {
+        request = commit;
+        return commit;
+    }
+
+    @Override
+    public void close() {
+        if (!staged.isEmpty() && (request == null || !request.mayBeWritten())) {
+            staged.forEach(blobs::discard);
+        }
+    }
+}
