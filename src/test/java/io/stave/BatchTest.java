@@ -239,7 +239,8 @@ class BatchTest {
         IllegalArgumentException refused =
                 assertThrows(IllegalArgumentException.class, () -> batch.put(KEY, new byte[exact + 1]));
         assertEquals(
-                "batch would exceed 67108864 bytes: it holds " + batch.bytes() + " and the put adds " + (left + 1),
+                "batch would exceed 67108864 bytes: it holds " + batch.bytes() + " and the put adds " + (left + 1)
+                        + ". Split it, or raise the limit to up to 1 GiB, with both new Batch(maxBytes) and Options.batchBytes",
                 refused.getMessage());
         assertEquals(3, batch.count());
         batch.put(KEY, new byte[exact]);

@@ -91,4 +91,12 @@ class DeprecatedCallsTest {
         assertEquals(0, report.linked());
         assertEquals(1, report.copied());
     }
+
+    @Test
+    void transactionIncrementsWithAnyCodec() {
+        Codec<Long> decimal = Codec.mapped(Long::valueOf, String::valueOf, Codec.STRING);
+        TypedStave<String, Long> texts = store.space("texts").typed(Codec.STRING, decimal);
+        store.runInTransaction(tx -> tx.increment(texts, "b", 7));
+        assertEquals(7L, texts.get("b"));
+    }
 }

@@ -219,7 +219,7 @@ class TransactionTest {
         space.put(KEY, KEY);
         run(tx -> {
             assertEquals(numbers.getEntry("a"), tx.on(numbers).getEntry("a"));
-            assertEquals(space.getEntry(KEY), tx.on(space).getEntry(KEY));
+            assertEquals(space.getEntry(KEY), space.in(tx).getEntry(KEY));
             inFirstAttempt(() -> numbers.put("a", 2L));
             tx.put(KEY, KEY, SECOND);
             assertEquals(
@@ -233,21 +233,17 @@ class TransactionTest {
 
     @Test
     void incrementReadsTheCounterAndKeepsItsExpiry() {
-        Codec<Long> decimal = Codec.mapped(Long::valueOf, String::valueOf, Codec.STRING);
-        TypedStave<String, Long> texts = store.space("texts").typed(Codec.STRING, decimal);
         run(tx -> {
             tx.on(numbers).increment("a", 1);
             inFirstAttempt(() -> numbers.put("a", 10L, SECOND));
             tx.on(numbers).increment("a", 1);
             assertEquals(-3, tx.on(space).increment(KEY, -3));
-            assertEquals(7, tx.on(texts).increment("b", 7));
             assertEquals(Long.MAX_VALUE, tx.increment(KEY, Long.MAX_VALUE));
             assertThrows(ArithmeticException.class, () -> tx.increment(KEY, 1));
         });
         assertEquals(12L, numbers.get("a"));
         assertEquals(Instant.ofEpochMilli(NOW + 1000), numbers.getEntry("a").expiry());
         assertEquals(-2, space.increment(KEY, 1));
-        assertEquals(7L, texts.get("b"));
     }
 
     @Test

@@ -79,7 +79,7 @@ final class WriteBuffer {
     }
 
     /** By how much {@link #put} would change {@link #bytes}. */
-    long growth(BufferedWrite write) {
+    int growth(BufferedWrite write) {
         BufferedWrite replaced = writes.get(write);
         return write.bytes() - (replaced == null ? 0 : replaced.bytes());
     }

@@ -89,7 +89,10 @@ class DiskSpaceTest {
 
     private Segment sealed(long length, long live) throws IOException {
         Mapping mapping = directory.allocate(1);
-        Segment segment = TestSegments.sealed(LogFile.STORE, 1, mapping, length, 2);
+        Segment segment = Segment.sealed(
+                directory,
+                TestSegments.sealed(LogFile.STORE, 1, mapping, length, 2).listed(),
+                mapping);
         segment.addLive(live);
         return segment;
     }

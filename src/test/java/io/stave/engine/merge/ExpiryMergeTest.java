@@ -373,14 +373,13 @@ class ExpiryMergeTest {
         assertOldValueNeverReturns();
     }
 
-    /** The merge cannot tell whether the key was swept or deleted, so it assumes the worse case. */
     @Test
-    void deletedExpiringPutStillHidesOlderPuts() {
+    void tombstoneOfAnExpiringPutHidesOlderPuts() {
         hideAnOldValue();
         assertTrue(store.delete(key("k")) > 0); // segment 5
         fill("f3");
-        assertEquals(1, store.merge(List.of(3L)).tombstonesKept());
-        store.merge(List.of(5L));
+        assertEquals(0, store.merge(List.of(3L)).tombstonesKept());
+        assertEquals(1, store.merge(List.of(5L)).tombstonesKept());
         assertOldValueNeverReturns();
         assertNull(store.get(key("k")));
     }

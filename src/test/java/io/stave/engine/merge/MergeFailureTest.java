@@ -269,7 +269,10 @@ class MergeFailureTest extends MergeStores {
         SimulatedDirectory directory = new SimulatedDirectory();
         try (Stave store = threeSegments(directory)) {
             store.put(key("x1"), new byte[] {7});
-            damaged(directory).delete("0000000000000001.hint");
+        }
+        SimulatedDirectory reopened = directory.afterCrash(CrashState.everything());
+        try (Stave store = open(reopened)) {
+            damaged(reopened).delete("0000000000000001.hint");
             assertEquals(List.of(1L), store.merge().damagedSegments());
         }
     }
