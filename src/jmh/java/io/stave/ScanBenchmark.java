@@ -39,8 +39,8 @@ public class ScanBenchmark {
     public void fill() {
         store = new FilledStore(COUNT, valueBytes, Durability.OS);
         snapshot = store.stave.snapshot();
-        keys = snapshot.keys();
-        entries = snapshot.entries();
+        keys = snapshot.keysInDiskOrder();
+        entries = snapshot.entriesInDiskOrder();
     }
 
     @TearDown(Level.Trial)
@@ -55,7 +55,7 @@ public class ScanBenchmark {
     public byte[] nextKey() {
         if (!keys.hasNext()) {
             keys.close();
-            keys = snapshot.keys();
+            keys = snapshot.keysInDiskOrder();
         }
         return keys.next();
     }
@@ -64,7 +64,7 @@ public class ScanBenchmark {
     public Entry nextEntry() {
         if (!entries.hasNext()) {
             entries.close();
-            entries = snapshot.entries();
+            entries = snapshot.entriesInDiskOrder();
         }
         return entries.next();
     }
