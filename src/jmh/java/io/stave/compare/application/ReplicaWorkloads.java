@@ -111,7 +111,8 @@ public final class ReplicaWorkloads {
             state.put(
                     LongStream.iterate(batch, key -> key < keys, key -> key + batches)
                             .toArray(),
-                    value);
+                    value,
+                    false);
         }
         state.put(new long[] {keys}, value, false);
         state.compact();

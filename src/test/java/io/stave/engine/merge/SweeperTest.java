@@ -32,6 +32,7 @@ import io.stave.engine.write.Write;
 import io.stave.engine.write.Write.Condition;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -498,5 +499,31 @@ class SweeperTest {
         assertNull(components.storage.reads.points().getEntry(KeyBytes.of("a".getBytes(UTF_8))));
         clock.set(START + 9);
         assertNotNull(components.storage.reads.points().getEntry(KeyBytes.of("a".getBytes(UTF_8))));
+    }
+
+    @Test
+    void expiriesThatAreCloseTogetherShareASweep() throws IOException {
+        closing.close();
+        files = new SimulatedDirectory();
+        components = StoreOpener.open(files, options.segmentLength(1 << 20), EngineSettings.INLINE);
+        closing = new StoreCloser(components);
+        for (int i = 1; i <= 11; i++) {
+            put("key " + i, 100_000, START + 10L * i);
+        }
+
+        assertEquals(START + 100, components.maintenance.sweeper.sweep());
+    }
+
+    @Test
+    void keyThatIsPutAgainAfterItsSweepHasOneHintEntry() {
+        put("a", 100, START + 10);
+        clock.set(START + 10);
+        components.maintenance.sweeper.sweepAll();
+        long version = put("a", 100, START + 20);
+        seal();
+
+        List<Long> listed = new ArrayList<>();
+        components.storage.segments.get(1).hint().tryRead(entry -> listed.add(entry.sequence()));
+        assertEquals(List.of(version), listed);
     }
 }
