@@ -45,7 +45,7 @@ public final class Sweeper {
     /** A sealed segment is swept each time another 1/N of it has expired. */
     private static final int PARTS = 16;
 
-    /** A sweep waits for further expiries, by a millisecond for this many bytes of its segment. */
+    /** A sweep waits for the last expiry of its segment, by up to a millisecond for this many bytes. */
     private static final int GRACE_BYTES = 4 << 10;
 
     private static final long MAX_GRACE_MILLIS = 2000;

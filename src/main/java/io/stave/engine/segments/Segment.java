@@ -333,12 +333,14 @@ public final class Segment implements SegmentSource {
     /**
      * When this segment is next worth sweeping, in epoch milliseconds, or {@link #NO_EXPIRY} for never.
      *
-     * @param graceMillis how long the first expired record may wait for later ones
+     * @param graceMillis how long the first expired record may wait for the last one. Waiting for only some would make
+     *     garbage appear in large steps, which throttle writers
      */
     public long sweepDue(long graceMillis) {
         long earliest = earliestExpiry.get();
-        long graceEnds = earliest > NO_EXPIRY - graceMillis ? earliest : earliest + graceMillis;
-        return Math.max(Math.max(sweepNotBefore, earliest), Math.min(graceEnds, maxExpiry));
+        long last = maxExpiry;
+        boolean close = last > earliest && Long.compareUnsigned(last - earliest, graceMillis) <= 0;
+        return Math.max(sweepNotBefore, close ? last : earliest);
     }
 
     /** Records that a record expires this late. It only schedules sweeps, so a race is harmless. */
