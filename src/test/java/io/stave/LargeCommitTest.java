@@ -6,7 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.engine.Engine;
+import io.stave.engine.blob.Blobs;
 import io.stave.engine.format.blob.BlobReference;
+import io.stave.engine.io.RealDirectory;
+import io.stave.engine.support.Background;
+import io.stave.engine.support.GateDirectory;
+import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.QuietLog;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -78,6 +84,23 @@ class LargeCommitTest {
             assertEquals(2, store.get(KEY)[0]);
             assertEquals(1, blobFiles());
         }
+    }
+
+    @Test
+    void closeBetweenTwoBlobsLeavesNoFile() throws Exception {
+        GateDirectory directory = new GateDirectory(RealDirectory.create(path));
+        Stave store = Engine.open(directory, Options.defaults(), false);
+        GateDirectory.Gate gate = directory.hold(FileOp.FORCE, name -> name.endsWith(".blob"));
+        Batch batch = new Batch().put(KEY, large).put(OTHER, large);
+        Background<?> commit = Background.run(() -> assertThrows(StoreClosedException.class, () -> store.apply(batch)));
+        gate.awaitArrivals(1);
+
+        Background<?> close = Background.start(store::close).awaitWaitingIn(Blobs.class);
+        directory.open(gate);
+
+        close.join();
+        commit.join();
+        assertEquals(0, blobFiles());
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.stave.engine.blob;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.BlobUpload;
 import io.stave.BlobWriter;
 import io.stave.Options;
@@ -19,6 +20,7 @@ import io.stave.engine.format.blob.BlobOutput;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
+import io.stave.engine.lock.Mutex;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.ObsoleteFiles;
 import io.stave.engine.storage.Storage;
@@ -52,6 +54,12 @@ public final class Blobs {
     private final Set<OpenBlob> open = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
 
+    private final Mutex mutex = new Mutex();
+
+    /** The puts and commits that may have a file without a record. */
+    @GuardedBy("mutex")
+    private int inFlight;
+
     public Blobs(Storage store, BlobCommit commit) {
         this.directory = store.directory;
         this.manifestEditor = store.manifestEditor;
@@ -82,7 +90,12 @@ public final class Blobs {
 
     /** Writes a value as a blob. Returns its version, or 0 if the condition failed. */
     public long put(KeyBytes key, ByteBuffer value, Condition condition, WriteOptions writeOptions) {
-        return commit(target(key, writeOptions), write(value), condition);
+        enter();
+        try {
+            return commit(target(key, writeOptions), write(value), condition);
+        } finally {
+            exit();
+        }
     }
 
     /** Begins the blobs of a batch or transaction. The caller closes the result after the commit. */
@@ -241,9 +254,36 @@ public final class Blobs {
         }
     }
 
-    /** Closes all writers and uploads. */
+    /** Makes a close wait until {@link #exit}, so that the caller can still commit or delete its files. */
+    void enter() {
+        addInFlight(1);
+    }
+
+    void exit() {
+        addInFlight(-1);
+    }
+
+    private void addInFlight(int change) {
+        mutex.lock();
+        try {
+            inFlight += change;
+            mutex.signalAll();
+        } finally {
+            mutex.unlock();
+        }
+    }
+
+    /** Closes all writers and uploads, and waits for the puts and commits that have begun a blob. */
     public void close() {
         closed = true;
         open.forEach(OpenBlob::leave);
+        mutex.lock();
+        try {
+            while (inFlight > 0) {
+                mutex.await();
+            }
+        } finally {
+            mutex.unlock();
+        }
     }
 }

@@ -18,6 +18,7 @@ public final class StagedBlobs implements BatchWrites.LargeValues, AutoCloseable
     private final int threshold;
     private final List<BlobReference> staged = new ArrayList<>();
     private @Nullable WriteRequest request;
+    private boolean entered;
 
     StagedBlobs(Blobs blobs, int threshold) {
         this.blobs = blobs;
@@ -28,6 +29,10 @@ public final class StagedBlobs implements BatchWrites.LargeValues, AutoCloseable
     public @Nullable ByteBuffer stage(ByteBuffer value) {
         if (value.remaining() <= threshold) {
             return null;
+        }
+        if (!entered) {
+            blobs.enter();
+            entered = true;
         }
         BlobReference blob = blobs.write(value);
         staged.add(blob);
@@ -42,8 +47,15 @@ public final class StagedBlobs implements BatchWrites.LargeValues, AutoCloseable
 
     @Override
     public void close() {
-        if (!staged.isEmpty() && (request == null || !request.mayBeWritten())) {
-            staged.forEach(blobs::discard);
+        if (!entered) {
+            return;
+        }
+        try {
+            if (request == null || !request.mayBeWritten()) {
+                staged.forEach(blobs::discard);
+            }
+        } finally {
+            blobs.exit();
         }
     }
 }
