@@ -419,7 +419,8 @@ public final class KeySpace implements KeySpaceReader {
     /**
      * Deletes all keys of this space, like {@link Stave#deletePrefix(byte[])}.
      *
-     * @deprecated It is not atomic. Use {@link #drop()}, which is, or {@code deleteRange(null, null)}.
+     * @deprecated It is not atomic. Use {@link #drop()}, which is but needs the format of 0.8, or
+     *     {@code deleteRange(null, null)}.
      */
     @Deprecated(since = "0.9")
     public void clear() {
@@ -430,7 +431,8 @@ public final class KeySpace implements KeySpaceReader {
      * Like {@link #clear()}, with options for these writes.
      *
      * @since 0.7
-     * @deprecated It is not atomic. Use {@link #drop()}, which is, or {@code deleteRange(null, null)}.
+     * @deprecated It is not atomic. Use {@link #drop()}, which is but needs the format of 0.8, or
+     *     {@code deleteRange(null, null)}.
      */
     @Deprecated(since = "0.9")
     public void clear(WriteOptions options) {

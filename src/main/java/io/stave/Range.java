@@ -158,7 +158,8 @@ public interface Range {
         /**
          * Moves this cursor forwards or backwards, even after its end. It continues like a new cursor of
          * {@link Range#startAt startAt(key)} on its range, at about the same cost. In a transaction, the keys that it
-         * jumps over do not count as read.
+         * jumps over do not count as read, and each seek counts as another cursor toward the {@linkplain Transaction
+         * limits}. It never leaves its range, so it cannot go back before the key of an earlier {@code startAt}.
          *
          * @param key the first key to return; it need not exist, or be in the range. For a typed cursor, use
          *     {@link TypedRange#seek}

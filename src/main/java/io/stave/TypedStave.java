@@ -339,7 +339,8 @@ public final class TypedStave<K, V> implements TypedReader<K, V> {
      * Deletes all keys, like {@link KeySpace#clear(WriteOptions)}.
      *
      * @since 0.7
-     * @deprecated It is not atomic. Use {@link #drop()}, which is, or {@code deleteRange(null, null)}.
+     * @deprecated It is not atomic. Use {@link #drop()}, which is but needs the format of 0.8, or
+     *     {@code deleteRange(null, null)}.
      */
     @Deprecated(since = "0.9")
     public void clear(WriteOptions options) {
@@ -350,7 +351,8 @@ public final class TypedStave<K, V> implements TypedReader<K, V> {
      * Calls {@link #clear(WriteOptions)} with the default options.
      *
      * @since 0.7
-     * @deprecated It is not atomic. Use {@link #drop()}, which is, or {@code deleteRange(null, null)}.
+     * @deprecated It is not atomic. Use {@link #drop()}, which is but needs the format of 0.8, or
+     *     {@code deleteRange(null, null)}.
      */
     @Deprecated(since = "0.9")
     public void clear() {

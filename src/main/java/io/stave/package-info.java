@@ -13,6 +13,11 @@
  *   <tr><td>write several keys atomically<td>{@link io.stave.Stave#apply(Batch) apply}
  *   <tr><td>read and write several<td>{@link io.stave.Stave#transaction(java.util.function.Function) transaction},
  *       with {@link io.stave.Transaction#on(TypedStave) tx.on}
+ *   <tr><td>the same, without a function<td>{@link io.stave.Stave#begin() begin}
+ *   <tr><td>write if unchanged<td>{@link io.stave.Stave#compareAndSet(byte[], long, byte[]) compareAndSet}
+ *   <tr><td>add to a counter<td>{@link io.stave.Stave#increment(byte[], long) increment}
+ *   <tr><td>write without waiting<td>{@link io.stave.Stave#putAsync(byte[], byte[]) putAsync}
+ *   <tr><td>read from another process<td>{@link io.stave.Stave#openReadOnly(java.nio.file.Path) openReadOnly}
  *   <tr><td>scan in key order<td>{@link io.stave.StaveReader#range range}, {@link io.stave.StaveReader#prefix prefix}
  *   <tr><td>read one point in time<td>{@link io.stave.Stave#snapshot snapshot}
  *   <tr><td>export everything<td>{@link io.stave.Snapshot#entriesInDiskOrder() Snapshot.entriesInDiskOrder}

@@ -166,10 +166,12 @@ public final class ReadSet implements AutoCloseable {
         RangeWatch watch = new RangeWatch(bounds, this);
         if (kept) {
             if (watches.size() >= MIN_WATCHES && watchBytes > MAX_WATCH_BYTES) {
-                throw new IllegalArgumentException("the transaction has read " + watches.size()
-                        + " ranges, which exceed"
-                        + " the limit of " + MAX_WATCH_BYTES + " bytes. Each call of first() or count() reads a range:"
-                        + " use one cursor, first(n) or deleteRange, or begin the transaction with Isolation.SNAPSHOT");
+                throw new IllegalArgumentException(
+                        "the transaction has read " + watches.size()
+                                + " ranges, which exceed"
+                                + " the limit of " + MAX_WATCH_BYTES
+                                + " bytes. Each call of first(), count() or seek() reads a range:"
+                                + " read on with one cursor, use first(n) or deleteRange, or begin the transaction with Isolation.SNAPSHOT");
             }
             watchBytes += watch.bytes();
             watches.add(watch);
