@@ -134,6 +134,7 @@ public final class StoreCloser {
 
     private void stopReads() {
         components.queries.close();
+        storage.pinnedFiles.close();
         storage.reads.close();
         components.writes.changeSignal.changed(); // wakes change feed readers so that they see the close
     }

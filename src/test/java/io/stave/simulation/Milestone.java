@@ -10,7 +10,7 @@ enum Milestone {
     BACKGROUND_DELETION("stave-delete"),
     PERIODIC_FSYNC("stave-force"),
     IMAGE_SAVED("stave-image"),
-    BULK_FILL("stave-index"),
+    INDEX_FILLED("stave-index"),
     SORTED_VIEW("stave-view"),
     PARALLEL_READS("stave-read"),
     PARALLEL_RECOVERY("stave-recover"),

@@ -63,6 +63,10 @@ public final class PinnedFiles {
     @GuardedBy("lock")
     private long lastSerial;
 
+    /** The number of threads that are passing files on to the reclaimer. */
+    @GuardedBy("lock")
+    private int releasing;
+
     public PinnedFiles(LiveSegments live, Reclaimer reclaimer) {
         this.live = live;
         this.reclaimer = reclaimer;
@@ -100,10 +104,47 @@ public final class PinnedFiles {
                 return;
             }
             deletes = takeUnheld(holder);
+            releasing++;
         } finally {
             lock.unlock();
         }
-        deletes.forEach(reclaimer::retire);
+        try {
+            deletes.forEach(reclaimer::retire);
+        } finally {
+            released();
+        }
+    }
+
+    private void released() {
+        lock.lock();
+        try {
+            releasing--;
+            lock.signalAll();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /**
+     * Passes all files on to the reclaimer, which is about to close. Every holder has ended by now, but its own thread
+     * may not have released it yet.
+     */
+    public void close() {
+        for (Holder holder = awaitNextHolder(); holder != null; holder = awaitNextHolder()) {
+            release(holder);
+        }
+    }
+
+    private @Nullable Holder awaitNextHolder() {
+        lock.lock();
+        try {
+            while (releasing > 0) {
+                lock.await();
+            }
+            return holders.isEmpty() ? null : holders.values().iterator().next();
+        } finally {
+            lock.unlock();
+        }
     }
 
     @GuardedBy("lock")
