@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The hook on published writes: the only way in which the core tells snapshots, the range index and counts about
- * changes of the keydir. Every method is called under the {@link Publication} lock.
+ * changes of the keydir. Every method is called under the {@code Publication} lock.
  *
  * <pre>
  *   a group:   prepare, publishing, (put | removed)*, published       or abandoned, at any point
