@@ -20,8 +20,8 @@ final class StoreScope {
 
     /** Byteman expressions for the store's directory or a file in it, by method or else by class. */
     private static final Map<String, String> PATHS = Map.ofEntries(
-            entry("Engine", "$0.components.directory.path()"),
-            entry("StoreCloser", "$0.components.directory.path()"),
+            entry("Engine", "$0.storage.directory.path()"),
+            entry("StoreCloser", "$0.storage.directory.path()"),
             entry("backup.CheckpointTarget.fill", "$4.source.path()"),
             entry("backup.Checkpoints", FIELD),
             entry("blob.Blobs", FIELD),

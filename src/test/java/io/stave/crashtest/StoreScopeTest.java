@@ -11,13 +11,11 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks statically that all rules of the kit are restricted to the store under test. */
 class StoreScopeTest {
 
-    @Tag("long")
     @Test
     void everyRuleOnTheEngineIsRestrictedAndCompiles() throws Exception {
         Faults faults = Faults.load(List.of(), "", true);
