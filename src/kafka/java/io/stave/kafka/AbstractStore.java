@@ -1,6 +1,8 @@
 package io.stave.kafka;
 
 import java.util.Map;
+import java.util.Objects;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.utils.Bytes;
 import org.apache.kafka.streams.errors.InvalidStateStoreException;
@@ -15,11 +17,17 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The lifecycle of a state store. Kafka initializes a closed store again when it revives a task. */
+/**
+ * The lifecycle of a state store. Kafka initializes a closed store again when it revives a task.
+ *
+ * <p>A <i>view</i> is another instance, which reads the data of its owner at a given isolation level.
+ */
 abstract class AbstractStore implements StateStore {
     private static final Logger LOG = LoggerFactory.getLogger(AbstractStore.class);
 
     final Layout layout;
+    final IsolationLevel isolation;
+    final AbstractStore owner;
     private final String name;
     private volatile @Nullable Storage storage;
     private Runnable removeMetrics = () -> {};
@@ -27,6 +35,16 @@ abstract class AbstractStore implements StateStore {
     AbstractStore(String name, Layout layout) {
         this.name = name;
         this.layout = layout;
+        this.isolation = IsolationLevel.READ_UNCOMMITTED;
+        this.owner = this;
+    }
+
+    /** Creates a view. */
+    AbstractStore(AbstractStore store, IsolationLevel isolation) {
+        this.name = store.name;
+        this.layout = store.layout;
+        this.isolation = Objects.requireNonNull(isolation, "isolation");
+        this.owner = store.owner;
     }
 
     @Override
@@ -56,7 +74,7 @@ abstract class AbstractStore implements StateStore {
     }
 
     final Storage storage() {
-        Storage current = storage;
+        Storage current = owner.storage;
         if (current == null || !current.isOpen()) {
             throw new InvalidStateStoreException("State store " + name + " is not open");
         }
@@ -84,7 +102,7 @@ abstract class AbstractStore implements StateStore {
 
     @Override
     public final boolean isOpen() {
-        Storage current = storage;
+        Storage current = owner.storage;
         return current != null && current.isOpen();
     }
 
@@ -106,6 +124,12 @@ abstract class AbstractStore implements StateStore {
         }
     }
 
+    @Override
+    public final long approximateNumUncommittedBytes() {
+        Storage current = storage;
+        return current == null ? 0 : current.bufferedBytes();
+    }
+
     /** Up to Kafka 4.2, this precedes each write of the {@link OffsetFile}, which commits the store. */
     @Override
     @SuppressWarnings("deprecation")
@@ -117,8 +141,8 @@ abstract class AbstractStore implements StateStore {
 
     @Override
     public final Position getPosition() {
-        Storage current = storage;
-        return current == null ? Position.emptyPosition() : current.position();
+        Storage current = owner.storage;
+        return current == null ? Position.emptyPosition() : current.position(isolation);
     }
 
     @Override

@@ -50,7 +50,7 @@ final class Checkpoint {
 
     KeyShape keyShape = KeyShape.EMPTY;
 
-    /** The topic that the store was last restored from or logged to. Empty if there is none, or it is unknown. */
+    /** The changelog's topic in the last run. Empty if there was none, or it is unknown. */
     String topic = "";
 
     /**

@@ -94,6 +94,14 @@ final class KafkaInternals {
         return () -> metrics.metricsRegistry().removeMetric(metric);
     }
 
+    /** Whether the caller of this method of a store, beyond all wrappers, is one of the DSL's processors. */
+    static boolean isCalledByDsl(String method) {
+        return StackWalker.getInstance().walk(frames -> frames.skip(1)
+                .dropWhile(frame -> frame.getMethodName().equals(method))
+                .limit(1)
+                .anyMatch(frame -> frame.getClassName().startsWith(SessionWindow.class.getPackageName())));
+    }
+
     /** Fsyncs a directory on the platforms that can. */
     static void syncDirectory(Path directory) throws IOException {
         Utils.flushDir(directory);

@@ -29,8 +29,11 @@ final class KafkaRelease {
     /** From 4.3 on, stores keep their changelog offsets. Before, Kafka keeps them in the {@link OffsetFile}. */
     static final boolean STORES_KEEP_OFFSETS = storesHave("committedOffset");
 
+    /** From 4.4 on, Kafka can commit a store after each of its own transactions. */
+    static final boolean HAS_TRANSACTIONS = storesHave("approximateNumUncommittedBytes");
+
     /** Before 4.4, the wrapper that adds timestamps to a plain store casts its query results to RocksDB's iterator. */
-    static final boolean CASTS_TO_ROCKS_DB = !storesHave("approximateNumUncommittedBytes");
+    static final boolean CASTS_TO_ROCKS_DB = !HAS_TRANSACTIONS;
 
     private static final boolean BEFORE_3_9 = !has("errors.ProcessingExceptionHandler");
 

@@ -3,12 +3,14 @@ package io.stave.kafka;
 import java.lang.reflect.Field;
 import java.lang.reflect.InaccessibleObjectException;
 import java.lang.reflect.Method;
+import java.util.Map;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.streams.StreamsConfig;
 import org.apache.kafka.streams.processor.StateStoreContext;
 import org.apache.kafka.streams.processor.internals.AbstractProcessorContext;
 import org.apache.kafka.streams.processor.internals.GlobalProcessorContextImpl;
 import org.apache.kafka.streams.processor.internals.GlobalStateManagerImpl;
+import org.apache.kafka.streams.processor.internals.ProcessorContextUtils;
 import org.apache.kafka.streams.processor.internals.ProcessorStateManager;
 import org.apache.kafka.streams.processor.internals.ProcessorStateManager.StateStoreMetadata;
 import org.apache.kafka.streams.processor.internals.StateManager;
@@ -23,8 +25,10 @@ final class KafkaTask {
     private final @Nullable AbstractProcessorContext<?, ?> context;
     private final @Nullable TopicPartition changelog;
     private final boolean exactlyOnce;
+    private final String store;
 
     KafkaTask(String store, StateStoreContext storeContext) {
+        this.store = store;
         context = storeContext instanceof AbstractProcessorContext<?, ?> internal ? internal : null;
         String topic = context == null ? null : context.changelogFor(store);
         changelog = topic == null
@@ -61,6 +65,19 @@ final class KafkaTask {
         } catch (ReflectiveOperationException | InaccessibleObjectException e) {
             throw KafkaRelease.incompatible(e);
         }
+    }
+
+    /**
+     * Whether a topic is the changelog that Kafka creates for this store, as opposed to a source that serves as one.
+     */
+    boolean isOwnChangelog(String topic) {
+        return context != null
+                && topic.equals(ProcessorContextUtils.changelogFor((StateStoreContext) context, store, true));
+    }
+
+    /** Kafka commits a store without its offset when it gives up on it, even if the last writes were aborted. */
+    boolean reportsCorruption(Map<TopicPartition, Long> committed) {
+        return committed.isEmpty() && changelog != null && !global() && !topic().isEmpty();
     }
 
     boolean global() {

@@ -1,9 +1,9 @@
 package io.stave.kafka;
 
-import io.stave.kafka.Scan.Selection;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.serialization.Serializer;
 import org.apache.kafka.common.utils.Bytes;
 import org.apache.kafka.streams.KeyValue;
@@ -17,6 +17,7 @@ import org.apache.kafka.streams.query.QueryResult;
 import org.apache.kafka.streams.query.RangeQuery;
 import org.apache.kafka.streams.state.KeyValueIterator;
 import org.apache.kafka.streams.state.KeyValueStore;
+import org.apache.kafka.streams.state.ReadOnlyKeyValueStore;
 import org.apache.kafka.streams.state.TimestampedKeyValueStore;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +29,15 @@ class StaveKeyValueStore extends AbstractStore implements KeyValueStore<Bytes, b
 
     StaveKeyValueStore(String name, Layout layout) {
         super(name, layout);
+    }
+
+    private StaveKeyValueStore(StaveKeyValueStore store, IsolationLevel isolation) {
+        super(store, isolation);
+    }
+
+    @Override
+    public ReadOnlyKeyValueStore<Bytes, byte[]> readOnly(IsolationLevel level) {
+        return level == isolation ? this : new StaveKeyValueStore(this, level);
     }
 
     @Override
@@ -68,7 +78,7 @@ class StaveKeyValueStore extends AbstractStore implements KeyValueStore<Bytes, b
 
     @Override
     public byte @Nullable [] get(Bytes key) {
-        return storage().get(Layout.stored(key.get()));
+        return storage().get(Layout.stored(key.get()), isolation);
     }
 
     @Override
@@ -99,7 +109,7 @@ class StaveKeyValueStore extends AbstractStore implements KeyValueStore<Bytes, b
 
     @Override
     public long approximateNumEntries() {
-        return storage().size();
+        return storage().size(isolation);
     }
 
     @Override
@@ -145,6 +155,6 @@ class StaveKeyValueStore extends AbstractStore implements KeyValueStore<Bytes, b
     }
 
     private KeyValueIterator<Bytes, byte[]> scan(Selection selection) {
-        return new Scan<>(storage(), () -> selection, layout::key).start();
+        return new Scan<>(storage(), isolation, () -> selection, layout::key).start();
     }
 }

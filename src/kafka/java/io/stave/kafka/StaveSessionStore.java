@@ -2,9 +2,11 @@ package io.stave.kafka;
 
 import java.util.Objects;
 import java.util.function.Predicate;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.utils.Bytes;
 import org.apache.kafka.streams.kstream.Windowed;
 import org.apache.kafka.streams.state.KeyValueIterator;
+import org.apache.kafka.streams.state.ReadOnlySessionStore;
 import org.apache.kafka.streams.state.SessionStore;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +16,15 @@ class StaveSessionStore extends TimedStore implements SessionStore<Bytes, byte[]
 
     StaveSessionStore(String name, Layout layout) {
         super(name, layout);
+    }
+
+    private StaveSessionStore(StaveSessionStore store, IsolationLevel isolation) {
+        super(store, isolation);
+    }
+
+    @Override
+    public ReadOnlySessionStore<Bytes, byte[]> readOnly(IsolationLevel level) {
+        return level == isolation ? this : new StaveSessionStore(this, level);
     }
 
     @Override
@@ -34,11 +45,16 @@ class StaveSessionStore extends TimedStore implements SessionStore<Bytes, byte[]
 
     @Override
     public byte @Nullable [] fetchSession(Bytes key, long start, long end) {
-        return storage().get(Layout.session(key, start, end));
+        return storage().get(Layout.session(key, start, end), isolation);
     }
 
     @Override
     public KeyValueIterator<Windowed<Bytes>, byte[]> findSessions(long minEnd, long maxEnd) {
+        if (KafkaInternals.isCalledByDsl("findSessions")) {
+            throw new UnsupportedOperationException("State store " + name()
+                    + " does not support EmitStrategy.onWindowClose(), because its sessions can expire before they"
+                    + " are emitted. Use Materialized.as(name) without a supplier, which selects Kafka's own store");
+        }
         return scan(null, null, minEnd, maxEnd, true, stored -> true, this::windowed);
     }
 

@@ -72,7 +72,7 @@ public final class StaveStores {
     }
 
     /**
-     * {@return a supplier of session stores}
+     * {@return a supplier of session stores} As with Kafka's, an aggregation that emits on window close fails.
      *
      * @param name the name of the store
      * @param retention how long a session is kept after its end, in stream time

@@ -1,11 +1,12 @@
 package io.stave.kafka;
 
-import io.stave.kafka.Scan.Selection;
 import java.util.Objects;
 import java.util.function.Supplier;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.utils.Bytes;
 import org.apache.kafka.streams.kstream.Windowed;
 import org.apache.kafka.streams.state.KeyValueIterator;
+import org.apache.kafka.streams.state.ReadOnlyWindowStore;
 import org.apache.kafka.streams.state.WindowStore;
 import org.apache.kafka.streams.state.WindowStoreIterator;
 import org.jspecify.annotations.Nullable;
@@ -14,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 class StaveWindowStore extends TimedStore implements WindowStore<Bytes, byte[]> {
 
     private static final class ValueScan extends TimedScan<Long> implements WindowStoreIterator<byte[]> {
-        ValueScan(Storage storage, Supplier<Selection> selector, Layout layout) {
-            super(storage, selector, layout::time);
+        ValueScan(TimedStore store, Supplier<Selection> selector) {
+            super(store, selector, store.layout::time);
         }
     }
 
@@ -27,6 +28,16 @@ class StaveWindowStore extends TimedStore implements WindowStore<Bytes, byte[]> 
     StaveWindowStore(String name, Layout layout, long windowSize) {
         super(name, layout);
         this.windowSize = windowSize;
+    }
+
+    private StaveWindowStore(StaveWindowStore store, IsolationLevel isolation) {
+        super(store, isolation);
+        this.windowSize = store.windowSize;
+    }
+
+    @Override
+    public ReadOnlyWindowStore<Bytes, byte[]> readOnly(IsolationLevel level) {
+        return level == isolation ? this : new StaveWindowStore(this, level);
     }
 
     @Override
@@ -42,7 +53,7 @@ class StaveWindowStore extends TimedStore implements WindowStore<Bytes, byte[]> 
 
     @Override
     public byte @Nullable [] fetch(Bytes key, long start) {
-        return storage().get(Layout.window(key, start, sequence));
+        return storage().get(Layout.window(key, start, ((StaveWindowStore) owner).sequence), isolation);
     }
 
     @Override
@@ -89,7 +100,7 @@ class StaveWindowStore extends TimedStore implements WindowStore<Bytes, byte[]> 
 
     private WindowStoreIterator<byte[]> values(Bytes key, long minStart, long maxStart, boolean forward) {
         Objects.requireNonNull(key, "key");
-        return new ValueScan(storage(), () -> select(key, key, minStart, maxStart, forward, stored -> true), layout);
+        return new ValueScan(this, () -> select(isolation, key, key, minStart, maxStart, forward, stored -> true));
     }
 
     private KeyValueIterator<Windowed<Bytes>, byte[]> windows(

@@ -1,6 +1,5 @@
 package io.stave.kafka;
 
-import io.stave.Batch;
 import io.stave.CorruptionException;
 import io.stave.Entry;
 import io.stave.Options;
@@ -9,9 +8,7 @@ import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.StoreClosedException;
-import io.stave.WriteOptions;
 import java.io.IOException;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -21,6 +18,7 @@ import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.streams.errors.InvalidStateStoreException;
 import org.apache.kafka.streams.errors.ProcessorStateException;
@@ -39,18 +37,19 @@ import org.jspecify.annotations.Nullable;
  * The data of an open state store: one Stave store with its {@link Checkpoint}. Keys are in their {@linkplain Layout
  * stored form}.
  *
- * <p><b>Crashes.</b> Before the first write, the checkpoint is marked unclean. A close marks it clean again if Kafka
- * has committed every write. Under exactly-once, an unclean store is {@linkplain KafkaTask#discardsAfterCrash usually
- * discarded}. Otherwise Kafka replays the changelog from the committed offset, and the input after it. That input needs
- * the windows that were live at the commit, so those are kept until the next one.
+ * <p><b>Crashes.</b> The checkpoint is marked unclean before a write that Kafka has not committed, and clean at the
+ * commit. Under exactly-once, an unclean store is {@linkplain KafkaTask#discardsAfterCrash usually discarded}.
+ * Otherwise Kafka replays the changelog from the committed offset, and the input after it. That input needs the windows
+ * that were live at the commit, so those are kept until the next one.
+ *
+ * <p><b>Transactions.</b> A transactional store keeps writes in a {@link TransactionBuffer} until the commit, so it
+ * stays clean. The commit need not be atomic: the changelog has all writes by then, and the offset is saved last, so a
+ * replay completes it. Restored records are committed already, and bypass the buffer.
  *
  * <p><b>Locking.</b> Interactive queries run on other threads. The lock guards writes, the position and the scans. Gets
- * do not take it.
+ * take it only in a transactional store, and not while they read from Stave.
  */
 final class Storage {
-
-    /** Batches up to this size are not copied to temporary off-heap memory. */
-    private static final int BATCH_BYTES = 128 * 1024;
 
     /** Up to 4.2, Kafka commits a task after this many changelog records, so possibly never if it has no changelog. */
     private static final int WRITES_PER_EXPIRY = 10_000;
@@ -62,20 +61,23 @@ final class Storage {
     private final StreamTime time;
     private final StateStoreContext context;
     private final KafkaTask task;
+    private final boolean transactional;
     private final Runnable recordDropped;
     private final Position position = Position.emptyPosition();
     private final ReentrantLock lock = new ReentrantLock();
     private volatile boolean open = true;
+    private volatile Position committedPosition;
+    private volatile long committedOldestLive;
+    private volatile long bufferedBytes;
 
     // Guarded by the lock.
-    private final Set<Scan<?>> scansWithoutSnapshot = new HashSet<>();
+    private final Set<StoredCursor> scansWithoutSnapshot = new HashSet<>();
     private final Checkpoint checkpoint;
+    private final CheckpointWriter checkpointWriter;
     private final Handover handover;
     private final TimeIndex timeIndex;
-    private byte[] savedCheckpoint;
-    private boolean saveBeforeWrite;
+    private TransactionBuffer buffer;
     private long writes;
-    private boolean uncommitted;
 
     private Storage(
             StoreOpener.Opened opened,
@@ -86,18 +88,22 @@ final class Storage {
             KafkaTask task) {
         this.stave = opened.stave();
         this.checkpoint = opened.checkpoint();
-        this.savedCheckpoint = checkpoint.encode();
+        this.checkpointWriter = new CheckpointWriter(stave, checkpoint);
         this.upgrades = checkpoint.upgrades;
         this.files = files;
         this.layout = layout;
         this.time = time;
         this.context = context;
         this.task = task;
+        this.transactional = StoreConfig.transactional(context.appConfigs()) && !task.global();
+        this.buffer = new TransactionBuffer(stave::contains);
         this.handover = new Handover(files, task);
         this.timeIndex = new TimeIndex(layout);
         this.recordDropped = layout.timed() ? KafkaInternals.droppedRecords(context) : () -> {};
         checkpoint.position.forEach((input, at) -> position.withComponent(input.topic(), input.partition(), at));
         time.setFloor(checkpoint.oldestLive);
+        this.committedPosition = position.copy();
+        this.committedOldestLive = time.oldestLive();
     }
 
     static Storage open(String name, Layout layout, StateStoreContext context) {
@@ -135,12 +141,20 @@ final class Storage {
         return open;
     }
 
-    Position position() {
-        return position;
+    private boolean hidesBuffer(IsolationLevel isolation) {
+        return transactional && isolation == IsolationLevel.READ_COMMITTED;
     }
 
-    long oldestLive() {
-        return time.oldestLive();
+    long bufferedBytes() {
+        return bufferedBytes;
+    }
+
+    Position position(IsolationLevel isolation) {
+        return hidesBuffer(isolation) ? committedPosition : position;
+    }
+
+    long oldestLive(IsolationLevel isolation) {
+        return hidesBuffer(isolation) ? committedOldestLive : time.oldestLive();
     }
 
     /** Needs the lock. */
@@ -153,9 +167,14 @@ final class Storage {
         return timeIndex;
     }
 
-    byte @Nullable [] get(byte[] key) {
-        if (layout.timed() && layout.time(key) < time.oldestLive()) {
+    byte @Nullable [] get(byte[] key, IsolationLevel isolation) {
+        // A committed read takes the lock too, so that successive gets do not see half of a commit.
+        TransactionBuffer.Write write = transactional ? buffered(key, isolation) : null;
+        if (layout.timed() && layout.time(key) < oldestLive(isolation)) {
             return null;
+        }
+        if (write != null) {
+            return write.copyOfValue();
         }
         try {
             if (!upgrades.any()) {
@@ -168,12 +187,18 @@ final class Storage {
         }
     }
 
+    private TransactionBuffer.@Nullable Write buffered(byte[] key, IsolationLevel isolation) {
+        return locked(() -> hidesBuffer(isolation) ? null : buffer.get(key));
+    }
+
     byte[] value(Entry entry) {
         return upgrades.value(entry);
     }
 
-    long size() {
-        return locked(() -> stave.stats().keys() - (stave.contains(Layout.checkpointKey()) ? 1 : 0));
+    long size(IsolationLevel isolation) {
+        return locked(() -> stave.stats().keys()
+                - (stave.contains(Layout.checkpointKey()) ? 1 : 0)
+                + (hidesBuffer(isolation) ? 0 : buffer.addedKeys()));
     }
 
     /** Returns the statistics without waiting, or null if the store is closed. */
@@ -187,24 +212,27 @@ final class Storage {
     }
 
     <R> QueryResult<R> query(Query<R> query, PositionBound bound, QueryConfig config, StateStore store) {
-        return locked(() -> KafkaInternals.query(query, bound, config, store, position, context));
+        // Queries have an isolation level only from Kafka 4.4 on.
+        IsolationLevel isolation = transactional ? config.getIsolationLevel() : IsolationLevel.READ_UNCOMMITTED;
+        return locked(() -> KafkaInternals.query(query, bound, config, store, position(isolation), context));
     }
 
-    /** Returns the store for a scan to read, and has the scan take a snapshot before the next write. Needs the lock. */
-    Stave register(Scan<?> scan) {
-        scansWithoutSnapshot.add(scan);
-        return stave;
+    /** Opens a cursor that moves to a snapshot before the next write. Needs the lock. */
+    StoredCursor storedCursor(Selection selection) {
+        StoredCursor cursor = new StoredCursor(stave, selection);
+        scansWithoutSnapshot.add(cursor);
+        return cursor;
     }
 
-    /** Frees the resources of a scan, even if the store is closed. */
-    void release(Scan<?> scan) {
-        lock.lock();
-        try {
-            scansWithoutSnapshot.remove(scan);
-            scan.free();
-        } finally {
-            lock.unlock();
-        }
+    /** Returns null if no buffered write is visible. Needs the lock. */
+    TransactionBuffer.@Nullable Cursor bufferedCursor(Selection selection, IsolationLevel isolation) {
+        return buffer.isEmpty() || hidesBuffer(isolation) ? null : buffer.cursor(selection);
+    }
+
+    /** Needs the lock. */
+    void release(StoredCursor cursor) {
+        scansWithoutSnapshot.remove(cursor);
+        cursor.close();
     }
 
     // ---- writes
@@ -213,10 +241,8 @@ final class Storage {
     void put(byte[] key, byte @Nullable [] value) {
         runLocked(() -> {
             handover.beforePut();
-            beforeWrite();
-            if (admit(key, value)) {
-                write(key, value);
-            } else if (value != null) {
+            boolean live = transactional ? putBuffered(key, value) : putStored(key, value);
+            if (!live && value != null) {
                 recordDropped.run();
             }
             RecordMetadata input = context.recordMetadata().orElse(null);
@@ -226,48 +252,51 @@ final class Storage {
         });
     }
 
+    private boolean putStored(byte[] key, byte @Nullable [] value) {
+        markUnclean();
+        beforeWrite();
+        writes++;
+        boolean live = admit(key, value);
+        if (live) {
+            timeIndex.update(key, value);
+            BatchWriter.write(stave, layout, key, value);
+        }
+        return live;
+    }
+
+    private boolean putBuffered(byte[] key, byte @Nullable [] value) {
+        // At the commit it would be too late: the changelog would have a record that no restore gets past.
+        if (key.length > Stave.MAX_KEY_LENGTH) {
+            throw new IllegalArgumentException("State store " + files.name() + " cannot store a key of " + key.length
+                    + " bytes; the maximum is " + Stave.MAX_KEY_LENGTH);
+        }
+        writes++;
+        boolean live = admit(key, value);
+        if (live) {
+            buffer.put(key, value);
+            bufferedBytes = buffer.bytes();
+        }
+        return live;
+    }
+
+    /** Discards buffered writes: they are among the changelog's records if Kafka has committed them. */
     void restore(Collection<ConsumerRecord<byte[], byte[]>> records) {
         runLocked(() -> {
+            replaceBuffer();
             beforeWrite();
-            Batch batch = new Batch();
+            writes++;
+            BatchWriter batch = new BatchWriter(stave, layout);
             for (ConsumerRecord<byte[], byte[]> record : records) {
-                restore(record, batch);
+                byte[] key = Layout.stored(record.key());
+                if (admit(key, record.value())) {
+                    timeIndex.update(key, record.value());
+                    batch.add(key, record.value());
+                }
             }
-            stave.apply(batch);
+            batch.flush();
             KafkaInternals.restorePosition(records, position, context);
+            publishCommitted();
         });
-    }
-
-    private void restore(ConsumerRecord<byte[], byte[]> record, Batch batch) {
-        byte[] key = Layout.stored(record.key());
-        byte[] value = record.value();
-        if (!admit(key, value)) {
-            return;
-        }
-        int length = key.length + (value == null ? 0 : value.length);
-        if (batch.bytes() + length > BATCH_BYTES) {
-            stave.apply(batch);
-            batch.clear();
-        }
-        if (length > BATCH_BYTES) {
-            write(key, value);
-        } else if (value == null) {
-            batch.delete(key);
-        } else {
-            batch.put(key, value, options(key));
-        }
-    }
-
-    private void write(byte[] key, byte @Nullable [] value) {
-        if (value == null) {
-            stave.delete(key);
-        } else {
-            stave.put(key, value, options(key));
-        }
-    }
-
-    private WriteOptions options(byte[] key) {
-        return layout.timed() ? StreamTime.expiry(layout.time(key)) : WriteOptions.defaults();
     }
 
     /** Advances the stream time to a key, and prepares its write. Returns false if the key has expired. */
@@ -277,31 +306,32 @@ final class Storage {
         }
         long keyTime = layout.time(key);
         boolean accepted = time.observe(keyTime);
-        if (task.discardsAfterCrash()) {
+        if (task.discardsAfterCrash() && !checkpoint.clean) {
             // Kafka does not commit a running store under exactly-once, and a crash discards it.
             time.releaseExpired();
         } else if (!KafkaRelease.STORES_KEEP_OFFSETS && task.changelog() == null && writes % WRITES_PER_EXPIRY == 0) {
             expire();
         }
         if (!accepted || value == null) {
-            timeIndex.remove(key);
+
             return keyTime >= time.oldestLive();
         }
         if (keyTime < time.oldestLive()) {
             removeFloor();
         }
-        timeIndex.add(key);
+
         KeyShape shape = checkpoint.keyShape.with(key, layout);
         if (shape.minLength() != checkpoint.keyShape.minLength()
                 || shape.lastZero() != checkpoint.keyShape.lastZero()) {
             checkpoint.keyShape = shape;
-            save();
+            checkpointWriter.save();
         }
         return true;
     }
 
     /** Deletes what expired in earlier runs, so that it does not reappear next to a write of the same age. */
     private void removeFloor() {
+        beforeWrite();
         long floor = time.oldestLive();
         try (Range.Cursor<byte[]> keys = Layout.data(stave).keys()) {
             for (byte[] key : keys) {
@@ -312,23 +342,26 @@ final class Storage {
         }
         // The scan has not seen what is behind the clock.
         checkpoint.oldestLive = time.millis();
-        save();
+        checkpointWriter.save();
         time.setFloor(0);
     }
 
+    private void markUnclean() {
+        if (checkpoint.clean) {
+            checkpoint.clean = false;
+            checkpointWriter.save();
+        }
+    }
+
+    /** Precedes each write of data to Stave. */
     private void beforeWrite() {
         snapshotScans();
-        if (checkpoint.clean || saveBeforeWrite) {
-            checkpoint.clean = false;
-            save();
-        }
-        writes++;
-        uncommitted = true;
+        checkpointWriter.beforeData();
     }
 
     private void snapshotScans() {
         if (!scansWithoutSnapshot.isEmpty()) {
-            for (Scan<?> scan : List.copyOf(scansWithoutSnapshot)) {
+            for (StoredCursor scan : List.copyOf(scansWithoutSnapshot)) {
                 scan.continueIn(stave.snapshot());
                 scansWithoutSnapshot.remove(scan);
             }
@@ -341,8 +374,10 @@ final class Storage {
     Long committedOffset(TopicPartition changelog) {
         return locked(() -> {
             Long offset = checkpoint.offsets.get(changelog);
-            // Under exactly-once, Kafka would answer null by deleting the task's directory, with RocksDB's copy.
-            boolean protect = offset == null && handover.pending() && task.exactlyOnce();
+            // Under exactly-once, Kafka would answer null by deleting the task's directory. That would take RocksDB's
+            // copy with it, or the rows of a store that has changed between its source and its own changelog.
+            boolean protect =
+                    offset == null && task.exactlyOnce() && (handover.pending() || !checkpoint.offsets.isEmpty());
             return protect ? Long.valueOf(OffsetCheckpoint.OFFSET_UNKNOWN) : offset;
         });
     }
@@ -354,6 +389,15 @@ final class Storage {
     void commit(Map<TopicPartition, Long> offsets) {
         runLocked(() -> {
             handover.beforeCommit();
+            if (task.reportsCorruption(offsets)) {
+                replaceBuffer();
+                checkpoint.offsets = Map.of();
+                checkpoint.clean = false;
+                checkpointWriter.save();
+                return;
+            }
+            writeBuffer();
+            publishCommitted();
             Map<TopicPartition, Long> inputs = new HashMap<>();
             for (String topic : position.getTopics()) {
                 position.getPartitionPositions(topic)
@@ -361,27 +405,51 @@ final class Storage {
             }
             checkpoint.position = inputs;
             checkpoint.offsets = covered(offsets);
+            checkpoint.clean = true;
             if (layout.timed()) {
                 expire();
             } else {
-                save();
+                checkpointWriter.save();
             }
-            uncommitted = false;
         });
+    }
+
+    private void writeBuffer() {
+        if (buffer.isEmpty()) {
+            return;
+        }
+        beforeWrite();
+        BatchWriter batch = new BatchWriter(stave, layout);
+        for (TransactionBuffer.Write write : buffer.writes()) {
+            timeIndex.update(write.key(), write.value());
+            batch.add(write.key(), write.value());
+        }
+        batch.flush();
+        replaceBuffer();
+    }
+
+    private void replaceBuffer() {
+        buffer = new TransactionBuffer(stave::contains);
+        bufferedBytes = 0;
+    }
+
+    private void publishCommitted() {
+        committedPosition = position.copy();
+        committedOldestLive = time.oldestLive();
     }
 
     /** Makes the offsets invalid if the next open finds no {@link OffsetFile}. */
     void requireOffsetFile() {
         runLocked(() -> {
             checkpoint.needsOffsetFile = true;
-            save();
+            checkpointWriter.save();
         });
     }
 
     /** Saves the checkpoint with the oldest live time, and then lets Stave discard what is older. */
     private void expire() {
         checkpoint.oldestLive = time.oldestLive();
-        save();
+        checkpointWriter.save();
         snapshotScans();
         time.releaseExpired();
     }
@@ -408,32 +476,14 @@ final class Storage {
         return covered;
     }
 
-    /** Writes the checkpoint if it has changed. If that fails, no data is written until it has succeeded. */
-    private void save() {
-        byte[] encoded = checkpoint.encode();
-        if (!Arrays.equals(encoded, savedCheckpoint)) {
-            saveBeforeWrite = true;
-            stave.put(Layout.checkpointKey(), encoded);
-            savedCheckpoint = encoded;
-        }
-        saveBeforeWrite = false;
-    }
-
-    /** Closes the store and its scans. Idempotent. */
+    /** Closes the store and its scans, and discards buffered writes. Idempotent. */
     void close() {
-        lock.lock();
-        try (stave) {
-            if (open && !uncommitted) {
-                checkpoint.clean = true;
-                save();
-            }
-        } catch (StaveException e) {
-            throw translate(e);
-        } finally {
+        runEvenIfClosed(() -> {
             open = false;
             scansWithoutSnapshot.clear();
-            lock.unlock();
-        }
+            replaceBuffer();
+            stave.close();
+        });
     }
 
     // ---- locking and errors
@@ -458,6 +508,17 @@ final class Storage {
             action.run();
             return true;
         });
+    }
+
+    void runEvenIfClosed(Runnable action) {
+        lock.lock();
+        try {
+            action.run();
+        } catch (StaveException e) {
+            throw translate(e);
+        } finally {
+            lock.unlock();
+        }
     }
 
     private RuntimeException translate(StaveException e) {

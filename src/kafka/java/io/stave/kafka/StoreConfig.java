@@ -29,6 +29,11 @@ final class StoreConfig {
         return options.createIfMissing(true);
     }
 
+    static boolean transactional(Map<String, Object> config) {
+        Object value = config.get(StreamsConfig.TRANSACTIONAL_STATE_STORES_CONFIG);
+        return Boolean.parseBoolean(String.valueOf(value).trim());
+    }
+
     private static StaveConfigSetter instantiate(Object setter) {
         Class<?> type = (Class<?>) ConfigDef.parseType(StaveConfigSetter.CONFIG, setter, ConfigDef.Type.CLASS);
         if (!StaveConfigSetter.class.isAssignableFrom(type)) {
@@ -47,12 +52,12 @@ final class StoreConfig {
 
     /** Rejects the settings with which Kafka would rely on behavior that these stores lack. */
     private static void check(Map<String, Object> config) {
-        Object transactional = config.get(StreamsConfig.TRANSACTIONAL_STATE_STORES_CONFIG);
-        if (Boolean.parseBoolean(String.valueOf(transactional).trim())) {
+        // No commit would come, so the buffer would grow without limit.
+        if (transactional(config) && !KafkaRelease.HAS_TRANSACTIONS) {
             throw new ConfigException(
                     StreamsConfig.TRANSACTIONAL_STATE_STORES_CONFIG,
-                    transactional,
-                    "Stave's state stores are not transactional; remove this setting or use RocksDB");
+                    true,
+                    "it needs Kafka Streams 4.4 or later; the class path has version " + KafkaRelease.version());
         }
         // Kafka would write Stave's offsets to the offset file, and after a switch back apply them to an empty RocksDB.
         Object from = config.get(StreamsConfig.UPGRADE_FROM_CONFIG);

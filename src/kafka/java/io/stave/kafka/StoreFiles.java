@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * rocksdb/NAME      a key-value store of RocksDB
  * NAME              a window or session store of RocksDB
  * NAME.position     RocksDB's position, up to Kafka 4.2
- * DIRECTORY@old     a store that was replaced, and had no changelog to be restored from
+ * DIRECTORY@old     a store that was replaced, and that its changelog cannot restore
  * </pre>
  */
 final class StoreFiles {
@@ -74,7 +74,7 @@ final class StoreFiles {
             discard(old);
             Files.move(directory, old, StandardCopyOption.ATOMIC_MOVE);
             KafkaInternals.syncDirectory(directory.resolveSibling(""));
-            LOG.warn("The previous state of store {} is not in a changelog, and has been moved to {}", name, old);
+            LOG.warn("The previous state of store {} may not be in its changelog, and has been moved to {}", name, old);
         }
     }
 

@@ -76,9 +76,9 @@ final class StoreOpener {
         return checkpoint;
     }
 
-    /** A store that had no changelog in its last run, or has none now, holds the only copy of its data. */
+    /** Unless a store has the same changelog as in its last run, it may hold the only copy of its data. */
     private boolean restorable(Checkpoint checkpoint) {
-        return logged && (!checkpoint.offsets.isEmpty() || !checkpoint.clean);
+        return logged && (topic.isEmpty() ? !checkpoint.offsets.isEmpty() : checkpoint.topic.equals(topic));
     }
 
     private @Nullable String reasonToDiscard(Checkpoint checkpoint) throws IOException {
@@ -105,13 +105,13 @@ final class StoreOpener {
         return mismatch;
     }
 
-    /** A store that gets a changelog of its own keeps its data, because that changelog starts empty. */
+    /** A change to or from the store's own changelog, as by topology optimization, is no change of its source. */
     private boolean mayHoldAnotherTopic(Checkpoint checkpoint) {
         if (topic.isEmpty() || checkpoint.topic.equals(topic)) {
             return false;
         }
-        boolean ownChangelog = topic.endsWith("-" + files.name() + "-changelog");
-        return task.global() || (!ownChangelog && !checkpoint.topic.isEmpty());
+        return task.global()
+                || !(checkpoint.topic.isEmpty() || task.isOwnChangelog(checkpoint.topic) || task.isOwnChangelog(topic));
     }
 
     /** As with RocksDB, the data stays, and Kafka replays the changelog over it or deletes the task. */
@@ -142,7 +142,7 @@ final class StoreOpener {
                 }
             }
         }
-        if (!topic.isEmpty()) {
+        if (!topic.isEmpty() || !logged) {
             checkpoint.topic = topic;
         }
         byte[] upgraded = checkpoint.encode();

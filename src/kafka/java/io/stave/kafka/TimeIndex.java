@@ -59,7 +59,16 @@ final class TimeIndex {
         }
     }
 
-    void remove(byte[] key) {
+    /** Records a write to the store: a put, or a delete if the value is null. */
+    void update(byte[] key, byte @Nullable [] value) {
+        if (value == null) {
+            remove(key);
+        } else {
+            add(key);
+        }
+    }
+
+    private void remove(byte[] key) {
         if (active && keys.remove(key)) {
             bytes -= BYTES_PER_KEY + key.length;
         }

@@ -1,10 +1,10 @@
 package io.stave.kafka;
 
-import io.stave.kafka.Scan.Selection;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.utils.Bytes;
 import org.jspecify.annotations.Nullable;
 
@@ -16,8 +16,8 @@ abstract class TimedStore extends AbstractStore {
 
     /** As with RocksDB's window and session stores, it starts at the first read and ends when it is closed. */
     static class TimedScan<K> extends Scan<K> {
-        TimedScan(Storage storage, Supplier<Selection> selector, Function<byte[], K> decoder) {
-            super(storage, selector, decoder);
+        TimedScan(TimedStore store, Supplier<Selection> selector, Function<byte[], K> decoder) {
+            super(store.storage(), store.isolation, selector, decoder);
         }
 
         @Override
@@ -28,6 +28,10 @@ abstract class TimedStore extends AbstractStore {
 
     TimedStore(String name, Layout layout) {
         super(name, layout);
+    }
+
+    TimedStore(TimedStore store, IsolationLevel isolation) {
+        super(store, isolation);
     }
 
     /** Implements {@link KafkaInternals.HasRetention} for the subclasses that declare it. */
@@ -45,10 +49,10 @@ abstract class TimedStore extends AbstractStore {
             Predicate<byte[]> filter,
             Function<byte[], K> decoder) {
         Storage storage = storage();
-        if (from == null && to == null && minTime > storage.oldestLive() && minTime <= maxTime) {
+        if (from == null && to == null && minTime > storage.oldestLive(isolation) && minTime <= maxTime) {
             fillTimeIndex(storage, minTime);
         }
-        return new TimedScan<>(storage, () -> select(from, to, minTime, maxTime, forward, filter), decoder);
+        return new TimedScan<>(this, () -> select(isolation, from, to, minTime, maxTime, forward, filter), decoder);
     }
 
     /** Takes the lock for each key, so that the writer can continue. */
@@ -57,8 +61,10 @@ abstract class TimedStore extends AbstractStore {
         if (!storage.locked(() -> index.startFill(minTime))) {
             return;
         }
-        Supplier<Selection> newest = () -> select(null, null, minTime, Long.MAX_VALUE, true, stored -> true);
-        try (Scan<byte[]> keys = new Scan<>(storage, newest, stored -> stored)) {
+        // The index has the stored keys, also those that only a buffered write has deleted or expired.
+        IsolationLevel committed = IsolationLevel.READ_COMMITTED;
+        Supplier<Selection> newest = () -> select(committed, null, null, minTime, Long.MAX_VALUE, true, stored -> true);
+        try (Scan<byte[]> keys = new Scan<>(storage, committed, newest, stored -> stored)) {
             while (keys.hasNext()) {
                 byte[] key = keys.next().key;
                 boolean fits = storage.locked(() -> {
@@ -75,6 +81,7 @@ abstract class TimedStore extends AbstractStore {
 
     /** Selects the live entries within inclusive bounds of keys and times that pass a filter. A null bound is open. */
     final Selection select(
+            IsolationLevel level,
             @Nullable Bytes from,
             @Nullable Bytes to,
             long minTime,
@@ -82,7 +89,7 @@ abstract class TimedStore extends AbstractStore {
             boolean forward,
             Predicate<byte[]> filter) {
         Storage storage = storage();
-        long oldestLive = storage.oldestLive();
+        long oldestLive = storage.oldestLive(level);
         long oldest = Math.max(minTime, oldestLive);
         if (oldest > maxTime || reversed(from, to)) {
             return Selection.NOTHING;
@@ -96,7 +103,7 @@ abstract class TimedStore extends AbstractStore {
             byte[] lower = Layout.timeBound(from.get(), oldest);
             return new Selection(lower, Layout.timeBound(from.get(), maxTime + 1), forward, matches, null, null);
         }
-        Scan.Skipper skipper = null;
+        Selection.Skipper skipper = null;
         List<byte[]> candidates = null;
         if (oldest > oldestLive || maxTime < Long.MAX_VALUE) {
             boolean contiguous = storage.keyShape().contiguous();

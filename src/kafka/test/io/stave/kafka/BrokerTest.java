@@ -32,7 +32,6 @@ import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.LagInfo;
 import org.apache.kafka.streams.StoreQueryParameters;
 import org.apache.kafka.streams.StreamsConfig;
-import org.apache.kafka.streams.processor.StateRestoreListener;
 import org.apache.kafka.streams.query.KeyQuery;
 import org.apache.kafka.streams.query.QueryResult;
 import org.apache.kafka.streams.query.StateQueryRequest;
@@ -134,18 +133,7 @@ class BrokerTest {
         config.put(StreamsConfig.NUM_STANDBY_REPLICAS_CONFIG, 1);
         KafkaStreams streams = new KafkaStreams(SampleApplication.topology(config, application, value -> {}), config);
         instances.add(streams);
-        streams.setGlobalStateRestoreListener(new StateRestoreListener() {
-            @Override
-            public void onRestoreStart(TopicPartition changelog, String store, long from, long to) {}
-
-            @Override
-            public void onBatchRestored(TopicPartition changelog, String store, long offset, long records) {
-                restored.addAndGet(records);
-            }
-
-            @Override
-            public void onRestoreEnd(TopicPartition changelog, String store, long records) {}
-        });
+        streams.setGlobalStateRestoreListener(SampleApplication.restoreCounter(restored));
         streams.start();
         await(instance + " is running", () -> streams.state() == KafkaStreams.State.RUNNING);
         return streams;

@@ -68,7 +68,6 @@ class ConfigTest {
 
     static Stream<Arguments> invalidSettings() {
         return Stream.of(
-                Arguments.of(StreamsConfig.TRANSACTIONAL_STATE_STORES_CONFIG, "true"),
                 Arguments.of(StreamsConfig.UPGRADE_FROM_CONFIG, "4.2"),
                 Arguments.of(StaveConfigSetter.CONFIG, "no.such.Setter"),
                 Arguments.of(StaveConfigSetter.CONFIG, String.class),

@@ -1,20 +1,24 @@
 package io.stave.kafka;
 
 import com.sun.management.OperatingSystemMXBean;
+import java.io.File;
 import java.io.IOException;
-import java.lang.management.CompilationMXBean;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.function.LongConsumer;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.Serializer;
@@ -39,15 +43,17 @@ import org.apache.kafka.streams.state.WindowStore;
 /**
  * Compares Stave with Kafka's default RocksDB on the store calls that the DSL makes for each record. There is no
  * broker, serialization or cache, so the process's CPU time is that of the store, its background threads and its
- * garbage. Arguments: the number of records per measurement, and optionally a workload.
+ * garbage. Arguments: the number of records per measurement, and optionally a workload; or {@code recovery} for
+ * {@link RecoveryBench}.
  */
 public final class KafkaBench {
     private static final TopicPartition CHANGELOG = new TopicPartition("changelog", 0);
     private static final int RECORDS_PER_COMMIT = 50_000;
-    private static final int WARM_UP_STEP = 500_000;
-    private static final int MAX_WARM_UP_FACTOR = 12;
-    private static final double SETTLED_COMPILE_SHARE = 0.1;
-    private static final CompilationMXBean COMPILER = ManagementFactory.getCompilationMXBean();
+
+    /** Under exactly-once, Kafka commits every 100 ms. */
+    private static final int RECORDS_PER_TRANSACTION = 10_000;
+
+    private static final int ROUNDS = 3;
     private static final OperatingSystemMXBean SYSTEM =
             (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
 
@@ -59,8 +65,13 @@ public final class KafkaBench {
         LongConsumer open(Subject stores);
     }
 
-    /** {@code compileShare} is the JIT compiler's part of the CPU time. */
-    private record Result(long warmUp, double cpuMicros, double compileShare, double maxPauseMillis) {}
+    private record Result(double cpuMicros, double maxPauseMillis) {}
+
+    private enum Variant {
+        ROCKS_DB,
+        STAVE,
+        STAVE_TRANSACTIONAL
+    }
 
     /** The stores of one measurement. */
     private static final class Subject {
@@ -214,37 +225,50 @@ public final class KafkaBench {
         }
     }
 
-    /**
-     * Warms up, and then measures more records in the same stores.
-     *
-     * @param minWarmUp the number of records that are processed first in any case
-     * @param maxWarmUp the warm-up continues up to this number while the JIT compiler is busy
-     */
-    private static Result measure(
-            Workload workload, DslStoreSuppliers suppliers, long minWarmUp, long maxWarmUp, int records)
-            throws IOException {
+    /** Fills new stores with half as many records as it then measures. */
+    private static Result measure(Workload workload, Variant variant, int records) throws IOException {
         Path directory = Files.createTempDirectory(Files.createDirectories(Path.of("target")), "kafka-bench");
-        try (TestTask task = new TestTask(directory)) {
-            Subject subject = new Subject(task, suppliers);
+        boolean transactional = variant == Variant.STAVE_TRANSACTIONAL;
+        int perCommit = transactional ? RECORDS_PER_TRANSACTION : RECORDS_PER_COMMIT;
+        try (TestTask task = new TestTask(directory, transactional ? TestTask.TRANSACTIONAL : Map.of())) {
+            Subject subject = new Subject(
+                    task, variant == Variant.ROCKS_DB ? BuiltInDslStoreSuppliers.ROCKS_DB : new StaveStoreSuppliers());
             LongConsumer processor = workload.open(subject);
-            long done = 0;
-            for (boolean settled = false; done < (settled ? minWarmUp : maxWarmUp); done += WARM_UP_STEP) {
-                settled = run(subject, processor, done, WARM_UP_STEP).compileShare() < SETTLED_COMPILE_SHARE;
-            }
-            return run(subject, processor, done, records);
+            run(subject, processor, 0, records / 2, perCommit);
+            return run(subject, processor, records / 2, records, perCommit);
         } finally {
             Utils.delete(directory.toFile());
         }
     }
 
-    private static Result run(Subject subject, LongConsumer processor, long first, int records) {
-        long cpu = SYSTEM.getProcessCpuTime();
-        long compiled = COMPILER.getTotalCompilationTime();
+    /** The CPU time of the process; on Linux, without the JIT compiler's. */
+    private static long cpuNanos() {
+        File[] threads = Objects.requireNonNullElse(new File("/proc/self/task").listFiles(), new File[0]);
+        return SYSTEM.getProcessCpuTime()
+                - Stream.of(threads)
+                        .mapToLong(thread -> compilerNanos(thread.toPath()))
+                        .sum();
+    }
+
+    private static long compilerNanos(Path thread) {
+        try {
+            boolean compiler = Files.readString(thread.resolve("comm")).contains("CompilerThre");
+            return compiler
+                    ? Long.parseLong(
+                            Files.readString(thread.resolve("schedstat")).split(" ")[0])
+                    : 0;
+        } catch (IOException e) {
+            return 0; // the thread has ended
+        }
+    }
+
+    private static Result run(Subject subject, LongConsumer processor, long first, int records, int perCommit) {
+        long cpu = cpuNanos();
         long maxPause = 0;
         long before = System.nanoTime();
         for (long offset = first; offset < first + records; offset++) {
             processor.accept(1_800_000_000_000L + offset);
-            if (offset % RECORDS_PER_COMMIT == 0) {
+            if (offset % perCommit == 0) {
                 Map<TopicPartition, Long> offsets = Map.of(CHANGELOG, offset);
                 subject.opened.forEach(store -> store.commit(offsets));
             }
@@ -252,42 +276,56 @@ public final class KafkaBench {
             maxPause = Math.max(maxPause, now - before);
             before = now;
         }
-        double nanos = Math.max(1, SYSTEM.getProcessCpuTime() - cpu);
-        double compileShare = (COMPILER.getTotalCompilationTime() - compiled) * 1e6 / nanos;
-        return new Result(first, nanos / 1e3 / records, compileShare, maxPause / 1e6);
+        return new Result((cpuNanos() - cpu) / 1e3 / records, maxPause / 1e6);
     }
 
     /** Prints a table in Markdown. */
-    public static void main(String[] args) throws IOException {
+    public static void main(String[] args) throws Exception {
+        if (List.of(args).equals(List.of("recovery"))) {
+            RecoveryBench.run();
+            return;
+        }
         Map<String, Workload> workloads = workloads();
         workloads.keySet().removeIf(name -> args.length > 1 && !name.contains(args[1]));
         if (args.length > 2 || workloads.isEmpty() || (args.length > 0 && !args[0].matches("[1-9]\\d{0,8}"))) {
-            System.err.println("usage: ./bench kafka [RECORDS [WORKLOAD]], with one of "
+            System.err.println("usage: ./bench kafka [recovery | RECORDS [WORKLOAD]], with one of "
                     + workloads().keySet());
             System.exit(2);
         }
         int records = args.length > 0 ? Integer.parseInt(args[0]) : 500_000;
-        System.out.println("| Workload | RocksDB, CPU us | Stave, CPU us | Ratio | RocksDB, pause ms | Stave, pause ms"
-                + " | Warm-up records | Stave's JIT share |");
-        System.out.println("|---|--:|--:|--:|--:|--:|--:|--:|");
+        System.out.println("| Workload | RocksDB, CPU us | Stave, CPU us | Ratio | Stave with transactions, CPU us"
+                + " | RocksDB, pause ms | Stave, pause ms |");
+        System.out.println("|---|--:|--:|--:|--:|--:|--:|");
         for (Map.Entry<String, Workload> entry : workloads.entrySet()) {
-            Workload workload = entry.getValue();
-            long maxWarmUp = (long) MAX_WARM_UP_FACTOR * records;
-            Result stave = measure(workload, new StaveStoreSuppliers(), records, maxWarmUp, records);
-            // Both stores are measured on the same records, and so on the same amount of data.
-            Result rocksDb =
-                    measure(workload, BuiltInDslStoreSuppliers.ROCKS_DB, stave.warmUp(), stave.warmUp(), records);
+            Map<Variant, Result> results = medians(entry.getValue(), records);
+            Result rocksDb = results.get(Variant.ROCKS_DB);
+            Result stave = results.get(Variant.STAVE);
             System.out.printf(
                     Locale.ROOT,
-                    "| %s | %.1f | %.1f | %.2f | %.0f | %.0f | %,d | %.0f%% |%n",
+                    "| %s | %.1f | %.1f | %.2f | %.1f | %.0f | %.0f |%n",
                     entry.getKey(),
                     rocksDb.cpuMicros(),
                     stave.cpuMicros(),
                     stave.cpuMicros() / rocksDb.cpuMicros(),
+                    results.get(Variant.STAVE_TRANSACTIONAL).cpuMicros(),
                     rocksDb.maxPauseMillis(),
-                    stave.maxPauseMillis(),
-                    stave.warmUp(),
-                    100 * stave.compileShare());
+                    stave.maxPauseMillis());
         }
+    }
+
+    /** Alternates the variants, and returns the round with the median CPU time of each. */
+    private static Map<Variant, Result> medians(Workload workload, int records) throws IOException {
+        Result[][] results = new Result[Variant.values().length][ROUNDS];
+        for (int round = 0; round < ROUNDS; round++) {
+            for (Variant variant : Variant.values()) {
+                results[variant.ordinal()][round] = measure(workload, variant, records);
+            }
+        }
+        Map<Variant, Result> medians = new EnumMap<>(Variant.class);
+        for (Variant variant : Variant.values()) {
+            Arrays.sort(results[variant.ordinal()], Comparator.comparingDouble(Result::cpuMicros));
+            medians.put(variant, results[variant.ordinal()][ROUNDS / 2]);
+        }
+        return medians;
     }
 }

@@ -1,6 +1,7 @@
 package io.stave.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -18,13 +19,17 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.function.Consumer;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.apache.kafka.common.utils.Bytes;
 import org.apache.kafka.streams.StreamsBuilder;
 import org.apache.kafka.streams.StreamsConfig;
 import org.apache.kafka.streams.TopologyTestDriver;
+import org.apache.kafka.streams.errors.StreamsException;
 import org.apache.kafka.streams.errors.TaskCorruptedException;
+import org.apache.kafka.streams.kstream.EmitStrategy;
 import org.apache.kafka.streams.kstream.Materialized;
+import org.apache.kafka.streams.kstream.SessionWindows;
 import org.apache.kafka.streams.kstream.TimeWindows;
 import org.apache.kafka.streams.state.KeyValueBytesStoreSupplier;
 import org.apache.kafka.streams.state.KeyValueStore;
@@ -182,6 +187,79 @@ class PortableRestartTest {
         settings.remove(StreamsConfig.TOPOLOGY_OPTIMIZATION_CONFIG);
         start(topology);
         assertEquals(INPUT, table().get("a"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void optimizationKeepsTheRowsOfATable(boolean exactlyOnce) throws IOException {
+        start(builder -> builder.table(INPUT, Materialized.as("table")));
+        send(INPUT, "a");
+        kill();
+        if (exactlyOnce) {
+            exactlyOnce();
+        }
+        start(sourceTable(false, INPUT));
+        assertEquals(INPUT, table().get("a"));
+    }
+
+    @Test
+    void rowsFromTheChangelogOfAnotherApplicationAreSetAside() throws IOException {
+        start(sourceTable(false, "one-table-changelog"));
+        send("one-table-changelog", "a");
+        kill();
+        start(sourceTable(false, "other-table-changelog"));
+        assertNull(table().get("a"));
+        try (Stave old = Stave.open(task(false).resolve("table@stave@old"))) {
+            assertTrue(old.contains(Layout.stored(new byte[] {'a'})));
+        }
+    }
+
+    @Test
+    void sessionsThatEmitOnCloseAreRefused() {
+        start(builder -> builder.<String, String>stream(INPUT)
+                .groupByKey()
+                .windowedBy(SessionWindows.ofInactivityGapWithNoGrace(Duration.ofMinutes(5)))
+                .emitStrategy(EmitStrategy.onWindowClose())
+                .count(Materialized.as(StaveStores.persistentSessionStore("table", Duration.ofMinutes(5)))));
+        Throwable refused =
+                assertThrows(StreamsException.class, () -> send(INPUT, "a")).getCause();
+        assertTrue(refused.getMessage().contains("does not support EmitStrategy.onWindowClose()"), refused.toString());
+    }
+
+    @Test
+    void transactionsAreRefusedBefore44() {
+        settings.put(StreamsConfig.TRANSACTIONAL_STATE_STORES_CONFIG, true);
+        if (KafkaRelease.HAS_TRANSACTIONS) {
+            start(sourceTable(false, INPUT));
+            table().put("a", "buffered");
+            assertTrue(PortableTest.storage(driver).bufferedBytes() > 0);
+        } else {
+            Exception refused = assertThrows(ConfigException.class, () -> start(sourceTable(false, INPUT)));
+            assertTrue(refused.getMessage().contains("needs Kafka Streams 4.4"), refused.getMessage());
+        }
+    }
+
+    /** Kafka would restore over the store, or delete it only after this commit. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void commitWithoutAnOffsetKeepsNoAbortedWrite(boolean transactional) throws IOException {
+        exactlyOnce();
+        settings.put(StreamsConfig.TRANSACTIONAL_STATE_STORES_CONFIG, transactional && KafkaRelease.HAS_TRANSACTIONS);
+        start(sourceTable(false, INPUT));
+        table().put("a", "aborted");
+        PortableTest.storage(driver).commit(Map.of());
+        kill();
+        try (Stave stave = Stave.open(task(false).resolve("table@stave"))) {
+            assertFalse(Checkpoint.decode(stave.get(Layout.checkpointKey()), 0).clean);
+        }
+    }
+
+    @Test
+    void globalStoreBuffersNothing() {
+        settings.put(StreamsConfig.TRANSACTIONAL_STATE_STORES_CONFIG, KafkaRelease.HAS_TRANSACTIONS);
+        start(sourceTable(true, INPUT));
+        table().put("a", "committed by its producer");
+        assertEquals(0, PortableTest.storage(driver).bufferedBytes());
     }
 
     private void exactlyOnce() {

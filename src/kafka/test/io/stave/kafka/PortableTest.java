@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.function.Consumer;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -80,9 +81,10 @@ class PortableTest {
 
     /** Returns the times of all windows that Stave itself still has, whatever the retention. */
     static List<Long> storedTimes(Storage storage) {
-        Scan.Selection all = Scan.Selection.all(Layout.stored(new byte[0]), null, true);
+        Selection all = Selection.all(Layout.stored(new byte[0]), null, true);
         List<Long> times = new ArrayList<>();
-        try (Scan<Long> scan = new Scan<>(storage, () -> all, Layout.windows(Format.PLAIN, 0, false)::time)) {
+        try (Scan<Long> scan = new Scan<>(
+                storage, IsolationLevel.READ_COMMITTED, () -> all, Layout.windows(Format.PLAIN, 0, false)::time)) {
             scan.forEachRemaining(entry -> times.add(entry.key));
         }
         return times;

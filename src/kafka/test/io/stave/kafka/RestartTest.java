@@ -14,7 +14,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Stave;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,7 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.utils.Bytes;
@@ -75,15 +73,9 @@ class RestartTest {
             }
             long written = task.metric("stave-disk-bytes");
             Set<Long> seen = new HashSet<>();
-            for (long lost = 0; lost <= 560; lost += 40) {
+            for (long lost = 0; lost <= 1000; lost += 40) {
                 Path copy = task.killedCopy(killed.resolve("lost-" + lost));
-                try (Stream<Path> files = Files.walk(copy)) {
-                    Path log = files.filter(file -> file.toString().endsWith(".seg"))
-                            .sorted()
-                            .findFirst()
-                            .orElseThrow();
-                    Files.write(log, Arrays.copyOf(Files.readAllBytes(log), (int) (written - lost)));
-                }
+                TestTask.truncateLog(copy, written - lost);
                 try (TestTask restarted = new TestTask(copy)) {
                     KeyValueStore<Bytes, byte[]> recovered = restarted.keyValues("store");
                     long offset = Objects.requireNonNullElse(recovered.committedOffset(CHANGELOG), -1L);
@@ -108,6 +100,31 @@ class RestartTest {
             try (TestTask task = new TestTask(state, TestTask.EXACTLY_ONCE)) {
                 assertState(task.keyValues("store"), null);
             }
+        }
+    }
+
+    @Test
+    void killKeepsARestoreUnderExactlyOnce() throws IOException {
+        try (TestTask task = new TestTask(directory, TestTask.EXACTLY_ONCE)) {
+            KeyValueStore<Bytes, byte[]> store = task.keyValues("store");
+            putAndCommit(store, "a", 0); // an active task, which then becomes a standby
+            task.context.restore("store", List.of(KeyValue.pair(bytes("b"), bytes("b"))));
+            store.commit(Map.of(CHANGELOG, 1L));
+            task.context.restore("store", List.of(KeyValue.pair(bytes("c"), bytes("c"))));
+            task.killedCopy(killed);
+        }
+        try (TestTask task = new TestTask(killed, TestTask.EXACTLY_ONCE)) {
+            assertState(task.keyValues("store"), 1L, "a", "b", "c");
+        }
+    }
+
+    @Test
+    void restoreRecordsTheFormatBeforeItsFirstCommit() {
+        try (TestTask task = new TestTask(directory)) {
+            KeyValueStore<Bytes, byte[]> store = task.keyValues("store");
+            task.context.restore("store", List.of(KeyValue.pair(bytes("a"), bytes("a"))));
+            store.close();
+            assertThrows(ProcessorStateException.class, () -> task.windows("store", 10));
         }
     }
 

@@ -9,10 +9,12 @@ import java.util.Properties;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.KeyValue;
@@ -27,6 +29,7 @@ import org.apache.kafka.streams.kstream.Materialized;
 import org.apache.kafka.streams.kstream.SessionWindows;
 import org.apache.kafka.streams.kstream.SlidingWindows;
 import org.apache.kafka.streams.kstream.TimeWindows;
+import org.apache.kafka.streams.processor.StateRestoreListener;
 
 /**
  * A count, a windowed count, sessions, a stream-stream join and a table join. All read one topic, so their results
@@ -95,6 +98,21 @@ final class SampleApplication {
                 .mapToObj(i -> new ProducerRecord<>(
                         INPUT, null, 4_000_000_000_000L + 500L * i, "user-" + random.nextInt(12), "event-" + i))
                 .toList();
+    }
+
+    static StateRestoreListener restoreCounter(AtomicLong restored) {
+        return new StateRestoreListener() {
+            @Override
+            public void onRestoreStart(TopicPartition changelog, String store, long from, long to) {}
+
+            @Override
+            public void onBatchRestored(TopicPartition changelog, String store, long offset, long records) {
+                restored.addAndGet(records);
+            }
+
+            @Override
+            public void onRestoreEnd(TopicPartition changelog, String store, long records) {}
+        };
     }
 
     static void await(String what, Callable<Boolean> condition) throws Exception {

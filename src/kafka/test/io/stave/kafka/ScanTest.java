@@ -237,8 +237,8 @@ class ScanTest {
                 store.put(key("k" + i % 20), bytes("v"), i / 20);
             }
             AtomicInteger visited = new AtomicInteger();
-            Scan.Selection selection = store.select(null, null, 50, 50, forward, stored -> true);
-            Scan.Selection counted = new Scan.Selection(
+            Selection selection = store.select(store.isolation, null, null, 50, 50, forward, stored -> true);
+            Selection counted = new Selection(
                     selection.from(),
                     selection.to(),
                     forward,
@@ -248,7 +248,7 @@ class ScanTest {
                     null);
             assertEquals(
                     20,
-                    values(new Scan<>(store.storage(), () -> counted, store.layout::key))
+                    values(new Scan<>(store.storage(), store.isolation, () -> counted, store.layout::key))
                             .size());
             assertTrue(visited.get() < 400, "visited " + visited);
         }
@@ -273,11 +273,12 @@ class ScanTest {
                     assertEquals(
                             matching(model, stored -> store.layout.time(stored.get()) >= min),
                             values(store.fetchAll(min, Long.MAX_VALUE)));
-                    assertNotNull(store.select(null, null, time - 5, time, true, stored -> true)
+                    assertNotNull(store.select(store.isolation, null, null, time - 5, time, true, stored -> true)
                             .candidates());
                 }
             }
-            assertNull(store.select(null, null, 1, 5, true, stored -> true).candidates());
+            assertNull(store.select(store.isolation, null, null, 1, 5, true, stored -> true)
+                    .candidates());
         }
     }
 

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
@@ -34,6 +35,12 @@ final class TestTask implements AutoCloseable {
     static final TopicPartition CHANGELOG = new TopicPartition("changelog", 0);
     static final Map<String, Object> EXACTLY_ONCE =
             Map.of(StreamsConfig.PROCESSING_GUARANTEE_CONFIG, StreamsConfig.EXACTLY_ONCE_V2);
+
+    static final Map<String, Object> TRANSACTIONAL = Map.of(
+            StreamsConfig.PROCESSING_GUARANTEE_CONFIG,
+            StreamsConfig.EXACTLY_ONCE_V2,
+            StreamsConfig.TRANSACTIONAL_STATE_STORES_CONFIG,
+            true);
 
     final InternalMockProcessorContext<Object, Object> context;
     private final Path directory;
@@ -96,6 +103,17 @@ final class TestTask implements AutoCloseable {
             }
         }
         return target;
+    }
+
+    /** Shortens the log of a task's only store, which must still be in its first segment, as a power cut would. */
+    static void truncateLog(Path task, long length) throws IOException {
+        try (Stream<Path> files = Files.walk(task)) {
+            Path log = files.filter(file -> file.toString().endsWith(".seg"))
+                    .sorted()
+                    .findFirst()
+                    .orElseThrow();
+            Files.write(log, Arrays.copyOf(Files.readAllBytes(log), (int) length));
+        }
     }
 
     long metric(String name) {
