@@ -191,6 +191,10 @@ final class Host implements StoreListener {
         return stopped || process.isDead();
     }
 
+    boolean hasSmallSnapshots() {
+        return options.snapshotBytes() < 1 << 20;
+    }
+
     /** Fails unless a fault explains the exception. */
     void excuse(StaveException e) {
         boolean failing = disk.failures() > 0 || process.isDead();
@@ -202,7 +206,7 @@ final class Host implements StoreListener {
             excused = damaged || isBlobOfLapsedValue(e);
         } else if (e instanceof SnapshotOverflowException) {
             run.reach(Milestone.SNAPSHOT_OVERFLOW);
-            excused = options.snapshotBytes() < 1 << 20;
+            excused = hasSmallSnapshots();
         } else if (e instanceof StoreClosedException) {
             excused = closing;
         } else if (e instanceof StoreIOException) {

@@ -7,6 +7,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.stream.IntStream;
 
 /**
  * What a step can do. Each run includes only some operations, since one that has all of them rarely gets deep: deletes
@@ -39,7 +40,7 @@ enum Operation {
     POLL_SIZE(30, 4, Costs::pollSize),
     KEEP_SCANNING(20, 1, Costs::keepScanning),
     CURSOR(40, 6, (run, dice) -> run.views.useCursor(dice)),
-    SNAPSHOT(50, 3, (run, dice) -> run.views.openOrCloseSnapshot(dice)),
+    SNAPSHOT(50, 3, Operation::snapshot),
     READ_SNAPSHOT(90, 6, (run, dice) -> run.views.readSnapshot(dice)),
     READER(50, 8, (run, dice) -> run.reader.use(dice)),
     FOLLOW(40, 8, (run, dice) -> run.followers.use(dice)),
@@ -113,6 +114,30 @@ enum Operation {
         } finally {
             assertTrue(Thread.interrupted(), "the interrupt flag is lost");
         }
+    }
+
+    /** Only thousands of overwritten keys overflow a snapshot, which other operations rarely add up to. */
+    private static void snapshot(Simulation run, Dice dice) {
+        boolean overflows = run.configuration.keys() > 1000
+                && run.host.hasSmallSnapshots()
+                && !run.hasReached(Milestone.SNAPSHOT_OVERFLOW);
+        if (!overflows) {
+            run.views.openOrCloseSnapshot(dice);
+        } else if (putAllKeys(run, dice)) {
+            run.views.openOrCloseSnapshot(dice);
+            if (putAllKeys(run, dice)) {
+                run.views.readSnapshot(dice);
+            }
+        }
+    }
+
+    /** Returns whether the store is still running. */
+    private static boolean putAllKeys(Simulation run, Dice dice) {
+        List<Effect> puts = IntStream.range(0, run.keys.count())
+                .<Effect>mapToObj(key -> run.workload.put(key, dice))
+                .toList();
+        Writes.make(run, dice, writes -> writes.apply(puts));
+        return !run.host.needsRestart();
     }
 
     /** Enough to start the accelerators of scans. */
