@@ -39,6 +39,7 @@ public final class Options {
     private final int asyncBytes;
     private final long batchBytes;
     private final boolean createIfMissing;
+    private final boolean warmUp;
     private final RecoveryProgress recoveryProgress;
     private final InstantSource clock;
     private final MergePolicy mergePolicy;
@@ -58,6 +59,7 @@ public final class Options {
         asyncBytes = builder.asyncBytes;
         batchBytes = builder.batchBytes;
         createIfMissing = builder.createIfMissing;
+        warmUp = builder.warmUp;
         recoveryProgress = builder.recoveryProgress;
         clock = builder.clock;
         mergePolicy = builder.mergePolicy;
@@ -79,6 +81,7 @@ public final class Options {
         int asyncBytes = (int) (8 * MIB);
         long batchBytes = Stave.MAX_BATCH_BYTES;
         boolean createIfMissing = true;
+        boolean warmUp = true;
         RecoveryProgress recoveryProgress = RecoveryProgress.NONE;
         InstantSource clock = InstantSource.system();
         MergePolicy mergePolicy = MergePolicy.automatic();
@@ -106,6 +109,7 @@ public final class Options {
             asyncBytes = from.asyncBytes;
             batchBytes = from.batchBytes;
             createIfMissing = from.createIfMissing;
+            warmUp = from.warmUp;
             recoveryProgress = from.recoveryProgress;
             clock = from.clock;
             mergePolicy = from.mergePolicy;
@@ -313,6 +317,30 @@ public final class Options {
         return with(builder -> builder.createIfMissing = createIfMissing);
     }
 
+    /**
+     * {@return whether the store may warm the page cache; default true}
+     *
+     * @since 0.9
+     */
+    public boolean warmUp() {
+        return warmUp;
+    }
+
+    /**
+     * Sets whether the store may warm the page cache. After 1,000 reads have had to wait for the disk, as after a
+     * reboot, a background thread reads their segments in order. It does so only on Linux, and only while the uncached
+     * part of the store fits into half of the free memory. Turn it off if the disk charges for bytes, or to measure
+     * cold reads.
+     *
+     * @param warmUp whether to warm the page cache; default true
+     * @return a copy with this setting
+     * @see Stats.Operations#warmUpBytes()
+     * @since 0.9
+     */
+    public Options warmUp(boolean warmUp) {
+        return with(builder -> builder.warmUp = warmUp);
+    }
+
     /** {@return the progress callback for opening; default {@link RecoveryProgress#NONE}} */
     public RecoveryProgress recoveryProgress() {
         return recoveryProgress;
@@ -512,6 +540,7 @@ public final class Options {
                 && batchBytes == that.batchBytes
                 && asyncBytes == that.asyncBytes
                 && createIfMissing == that.createIfMissing
+                && warmUp == that.warmUp
                 && recoveryProgress.equals(that.recoveryProgress)
                 && clock.equals(that.clock)
                 && mergePolicy.equals(that.mergePolicy)
@@ -534,6 +563,7 @@ public final class Options {
                 asyncBytes,
                 batchBytes,
                 createIfMissing,
+                warmUp,
                 recoveryProgress,
                 clock,
                 mergePolicy,

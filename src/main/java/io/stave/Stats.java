@@ -370,6 +370,7 @@ public record Stats(
      * @param hits reads that found their key, including {@code contains} and the keys returned by a {@link Range}
      * @param misses reads of an absent or expired key, including {@code contains}
      * @param asyncBytesInFlight bytes of asynchronous writes accepted but not yet completed
+     * @param warmUpBytes bytes of segments that the {@linkplain Options#warmUp(boolean) warm-up} has read; since 0.9
      * @since 0.1
      */
     public record Operations(
@@ -403,7 +404,15 @@ public record Stats(
                     meter = "async.pending",
                     unit = BYTES,
                     help = "Bytes of asynchronous writes in flight")
-            long asyncBytesInFlight) {
+            long asyncBytesInFlight,
+
+            @Statistic(kind = COUNTER, meter = "warmup.read", unit = BYTES, help = "Bytes read to warm the page cache")
+            long warmUpBytes) {
+
+        /** Creates the counters of a store that has not warmed the page cache. */
+        public Operations(long puts, long deletes, long batches, long hits, long misses, long asyncBytesInFlight) {
+            this(puts, deletes, batches, hits, misses, asyncBytesInFlight, 0);
+        }
 
         /** {@return the total number of reads: {@link #hits()} plus {@link #misses()}} */
         public long gets() {

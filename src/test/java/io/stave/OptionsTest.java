@@ -22,6 +22,7 @@ class OptionsTest {
         assertEquals(256L << 20, options.segmentLength());
         assertEquals(8 << 20, options.asyncBytes());
         assertTrue(options.createIfMissing());
+        assertTrue(options.warmUp());
         assertSame(RecoveryProgress.NONE, options.recoveryProgress());
         assertSame(InstantSource.system(), options.clock());
         assertEquals(80L << 20, options.snapshotBytes());
@@ -81,6 +82,7 @@ class OptionsTest {
                 options.segmentLength(4096),
                 options.asyncBytes(65_536),
                 options.createIfMissing(false),
+                options.warmUp(false),
                 options.recoveryProgress((phase, done, total) -> {}),
                 options.clock(InstantSource.fixed(Instant.EPOCH)),
                 options.snapshotBytes(65_536),

@@ -10,8 +10,10 @@ import io.stave.engine.common.IndexMemory;
 import io.stave.engine.common.IndexSettings;
 import io.stave.engine.common.NanoClock;
 import io.stave.engine.common.Scheduler;
+import io.stave.engine.common.WarmUpSettings;
 import io.stave.engine.lock.Platform;
 import java.time.Duration;
+import java.util.concurrent.Semaphore;
 
 /**
  * What a run draws once. Small limits make their edges reachable with few keys.
@@ -93,7 +95,7 @@ record Configuration(
                 .compression(content == Content.COMPRESSIBLE && dice.oneIn(2) ? Compression.ZSTD : Compression.NONE)
                 .mergePolicy(policy)
                 .asyncBytes(64 << 10)
-                .snapshotBytes(dice.oneIn(2) ? 64 << 10 : 64 << 20)
+                .snapshotBytes(dice.oneIn(2) || (keys > 1000 && !dice.oneIn(4)) ? 64 << 10 : 64 << 20)
                 .blobThreshold(dice.oneIn(3) ? 512 : 32 << 10)
                 .blobChunkLength(512)
                 .uploadLifetime(Duration.ofDays(10_000))
@@ -146,6 +148,12 @@ record Configuration(
                 .withLargeBytes(
                         volumeBytes == LARGE_VOLUME && keys < 1000 && dice.oneIn(3)
                                 ? dice.of(600, 5000)
-                                : Stave.MAX_VALUE_LENGTH);
+                                : Stave.MAX_VALUE_LENGTH)
+                .withWarmUp(new WarmUpSettings(dice.of(0, 2, 20), 1 << 10, this::spareMemory, new Semaphore(1)));
+    }
+
+    /** A machine with few processors has little memory too, and Windows does not report it. */
+    long spareMemory() {
+        return windows ? 0 : 1L << (12 + 2 * processors);
     }
 }

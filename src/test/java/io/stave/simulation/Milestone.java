@@ -15,6 +15,7 @@ enum Milestone {
     PARALLEL_READS("stave-read"),
     PARALLEL_RECOVERY("stave-recover"),
     ASYNCHRONOUS_CHECKPOINT("stave-checkpoint"),
+    WARM_UP("stave-warm"),
     MAPPED_APPEND,
     OPENED_FROM_IMAGE,
     TORN_TAIL,

@@ -21,6 +21,7 @@ public final class Counters {
     public final AtomicLong mergeBytesRead = new AtomicLong();
     public final AtomicLong mergeBytesWritten = new AtomicLong();
 
+    public final AtomicLong warmUpBytes = new AtomicLong();
     public final TransactionCounters transactions = new TransactionCounters();
 
     /** Counts a published group. Write leader only. */

@@ -1,5 +1,6 @@
 package io.stave.engine.common;
 
+import io.stave.Options;
 import io.stave.Stave;
 import java.util.function.LongSupplier;
 
@@ -13,7 +14,13 @@ import java.util.function.LongSupplier;
  *     are copied off-heap
  */
 public record EngineSettings(
-        Scheduler scheduler, long imageKeys, NanoClock clock, IndexSettings index, int dropStepKeys, int largeBytes) {
+        Scheduler scheduler,
+        long imageKeys,
+        NanoClock clock,
+        IndexSettings index,
+        int dropStepKeys,
+        int largeBytes,
+        WarmUpSettings warmUp) {
 
     public static final EngineSettings DEFAULT =
             new EngineSettings(Scheduler.SHARED, 250_000, NanoClock.SYSTEM, IndexSettings.DEFAULT);
@@ -22,7 +29,14 @@ public record EngineSettings(
 
     /** The conditions of a step of this size hold the writers' lock for under 1 ms. */
     public EngineSettings(Scheduler scheduler, long imageKeys, NanoClock clock, IndexSettings index) {
-        this(scheduler, imageKeys, clock, index, 2048, Stave.MAX_VALUE_LENGTH);
+        this(
+                scheduler,
+                imageKeys,
+                clock,
+                index,
+                2048,
+                Stave.MAX_VALUE_LENGTH,
+                scheduler.isInline() ? WarmUpSettings.OFF : WarmUpSettings.DEFAULT);
     }
 
     public static EngineSettings of(boolean inline) {
@@ -30,19 +44,28 @@ public record EngineSettings(
     }
 
     public EngineSettings withImageKeys(long keys) {
-        return new EngineSettings(scheduler, keys, clock, index, dropStepKeys, largeBytes);
+        return new EngineSettings(scheduler, keys, clock, index, dropStepKeys, largeBytes, warmUp);
     }
 
     public EngineSettings withIndex(IndexSettings other) {
-        return new EngineSettings(scheduler, imageKeys, clock, other, dropStepKeys, largeBytes);
+        return new EngineSettings(scheduler, imageKeys, clock, other, dropStepKeys, largeBytes, warmUp);
     }
 
     public EngineSettings withDropStepKeys(int keys) {
-        return new EngineSettings(scheduler, imageKeys, clock, index, keys, largeBytes);
+        return new EngineSettings(scheduler, imageKeys, clock, index, keys, largeBytes, warmUp);
     }
 
     public EngineSettings withLargeBytes(int bytes) {
-        return new EngineSettings(scheduler, imageKeys, clock, index, dropStepKeys, bytes);
+        return new EngineSettings(scheduler, imageKeys, clock, index, dropStepKeys, bytes, warmUp);
+    }
+
+    public EngineSettings withWarmUp(WarmUpSettings other) {
+        return new EngineSettings(scheduler, imageKeys, clock, index, dropStepKeys, largeBytes, other);
+    }
+
+    /** Turns off what the options do not allow. */
+    public EngineSettings limitedBy(Options options) {
+        return options.warmUp() ? this : withWarmUp(WarmUpSettings.OFF);
     }
 
     /** Whether the store leaves out work that depends on timing, such as automatic merges. Tests trigger that work. */

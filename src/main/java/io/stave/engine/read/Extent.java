@@ -18,26 +18,34 @@ public final class Extent {
     private int to;
     private byte @Nullable [] bytes;
 
-    Extent(Mapping mapping, int offset, int length) {
+    /** Creates an empty one. */
+    Extent(Mapping mapping, int offset) {
         this.mapping = mapping;
         this.from = offset;
-        this.to = offset + length;
+        this.to = offset;
+    }
+
+    Mapping mapping() {
+        return mapping;
     }
 
     int length() {
         return to - from;
     }
 
-    /** Extends this range over a record if that is close enough, and returns whether it was. */
-    boolean tryExtend(Mapping source, int offset, int length) {
-        int start = Math.min(from, offset);
-        int end = Math.max(to, offset + length);
-        if (source != mapping || end - start > Math.min(ColdReads.MAX_COPY, length() + MAX_GAP + length)) {
-            return false;
-        }
-        from = start;
-        to = end;
-        return true;
+    /** Whether a record is close enough to be read with the same call. */
+    boolean isNear(Mapping source, int offset, int length) {
+        return source == mapping
+                && Math.max(to, offset + length) - Math.min(from, offset)
+                        <= Math.min(ColdReads.MAX_COPY, length() + MAX_GAP + length);
+    }
+
+    /** Extends this range over a record, and returns by how many bytes. */
+    int extend(int offset, int length) {
+        int before = length();
+        from = Math.min(from, offset);
+        to = Math.max(to, offset + length);
+        return length() - before;
     }
 
     boolean isCold(ColdReads cold) {

@@ -447,6 +447,10 @@ public final class PointReads {
     /** Returns the bytes of a cold record, or null if it should be read through the mapping. */
     private byte @Nullable [] fetch(Segment segment, int offset, int length) {
         Mapping mapping = segment.mapping();
-        return cold.isCold(mapping, offset, length) ? cold.fetch(mapping, offset, length) : null;
+        if (!cold.isCold(mapping, offset, length)) {
+            return null;
+        }
+        path.warmer.missed(mapping);
+        return cold.fetch(mapping, offset, length);
     }
 }

@@ -109,7 +109,7 @@ public final class ReadAhead {
         Location at = new Location();
         int slot = epoch.enter();
         try {
-            Extent last = null;
+
             int bytes = 0;
             for (int i = 0; i < Math.min(keys.size(), MAX_KEYS) && bytes < MAX_BYTES; i++) {
                 Mapping mapping = locate(KeyBytes.of(keys.get(i)), at);
@@ -117,22 +117,36 @@ public final class ReadAhead {
                     byKey.add(null);
                     continue;
                 }
-                int counted = last == null ? 0 : last.length();
-                if (last == null || !last.tryExtend(mapping, at.offset, at.length)) {
-                    last = new Extent(mapping, at.offset, at.length);
-                    extents.add(last);
-                    counted = 0;
+                Extent extent = nearest(extents, mapping, at);
+                if (extent == null) {
+                    extent = new Extent(mapping, at.offset);
+                    extents.add(extent);
                 }
-                bytes += last.length() - counted;
-                byKey.add(last);
+                bytes += extent.extend(at.offset, at.length);
+                byKey.add(extent);
             }
             extents.removeIf(extent -> !extent.isCold(cold));
         } finally {
             epoch.exit(slot);
         }
+        if (!extents.isEmpty()) {
+            path.warmer.missed(extents.get(0).mapping());
+        }
         // File reads need no epoch, so a slow disk delays neither reclamation nor a close.
         ParallelReads.run(extents.size(), i -> extents.get(i).fetch(cold));
         return byKey;
+    }
+
+    /**
+     * Any earlier extent will do: keys that were written in order stay neighbors when one between them is overwritten.
+     */
+    private static @Nullable Extent nearest(List<Extent> extents, Mapping mapping, Location at) {
+        for (int i = extents.size() - 1; i >= 0; i--) {
+            if (extents.get(i).isNear(mapping, at.offset, at.length)) {
+                return extents.get(i);
+            }
+        }
+        return null;
     }
 
     /** Remembers the locations of the keys that are passed to {@link #read}, by their position in its list. */

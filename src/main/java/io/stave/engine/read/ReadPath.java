@@ -2,6 +2,7 @@ package io.stave.engine.read;
 
 import io.stave.StoreClosedException;
 import io.stave.engine.common.Counters;
+import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.io.MappedFile;
 import io.stave.engine.io.Mapping;
@@ -20,6 +21,7 @@ import io.stave.engine.spi.NonBlockingReads;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +40,7 @@ public final class ReadPath {
     private final PointReads points;
     private final ReadAhead ahead;
     private final NonBlockingReads deferred;
+    final CacheWarmer warmer;
     private volatile View view;
     private volatile boolean closed;
 
@@ -80,10 +83,11 @@ public final class ReadPath {
         }
     }
 
-    public ReadPath(ReadContext store, Counters counters) {
+    public ReadPath(ReadContext store, Counters counters, EngineSettings settings, BooleanSupplier keydirLoaded) {
         this.directory = store.directory();
         this.epoch = store.epoch();
         this.view = new View(null, store.keydir(), store.segments(), Drops.NONE);
+        this.warmer = new CacheWarmer(this, epoch, counters, settings, keydirLoaded);
         this.points = new PointReads(this, store, cold, counters);
         this.ahead = new ReadAhead(this, epoch, cold);
         this.deferred = new DeferredReads(this, store, counters);

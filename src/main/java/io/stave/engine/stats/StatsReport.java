@@ -108,7 +108,8 @@ public final class StatsReport {
                 counters.batches.get(),
                 counters.hits.sum(),
                 counters.misses.sum(),
-                asyncBytes);
+                asyncBytes,
+                counters.warmUpBytes.get());
     }
 
     private Stats.Space space(LiveSegments segments, List<SegmentStats> list, long pinnedBySnapshots) {

@@ -48,9 +48,9 @@ class ReadAheadTest {
 
     private static final int KEYS = 1000;
     private static final int KEY_LENGTH = 200; // the hint has several blocks
-    private static final int VALUE_LENGTH = 1000;
+    private static final int VALUE_LENGTH = 2500;
     private static final Options OPTIONS =
-            Options.defaults().durability(Durability.OS).mergePolicy(MergePolicy.manual());
+            Options.defaults().warmUp(false).durability(Durability.OS).mergePolicy(MergePolicy.manual());
 
     @TempDir
     Path path;
@@ -73,9 +73,9 @@ class ReadAheadTest {
         store.close();
     }
 
-    /** The key at a position in the log. Consecutive keys are far apart. */
+    /** The key at a position in the log. The keys of one fetch in order are too far apart to share a read. */
     private static int storedAt(int position) {
-        return position * 7 % KEYS;
+        return position * 333 % KEYS;
     }
 
     private static byte[] key(int i) {
@@ -125,9 +125,16 @@ class ReadAheadTest {
     void adjacentRecordsShareARead() {
         assertGetAll(IntStream.of(0));
         assertEquals(
-                2, count(FileOp.READ, () -> assertGetAll(IntStream.range(0, 100).map(i -> storedAt(i)))));
+                2, count(FileOp.READ, () -> assertGetAll(IntStream.range(0, 40).map(i -> storedAt(i)))));
         assertEquals(
-                2, count(FileOp.READ, () -> assertGetAll(IntStream.range(0, 100).map(i -> storedAt(200 - i)))));
+                2, count(FileOp.READ, () -> assertGetAll(IntStream.range(0, 40).map(i -> storedAt(200 - i)))));
+    }
+
+    @Test
+    void keysFromElsewhereDoNotSplitARun() {
+        assertGetAll(IntStream.of(0));
+        IntStream positions = IntStream.range(0, 20).map(i -> i % 5 == 2 ? 20 * i : i);
+        assertEquals(1 + 4, count(FileOp.READ, () -> assertGetAll(positions.map(ReadAheadTest::storedAt))));
     }
 
     @Test
@@ -274,7 +281,7 @@ class ReadAheadTest {
             assertArrayEquals(key(damaged), cursor.skipDamage());
             assertNext(cursor, damaged + 1, KEYS);
         }
-        assertThrows(CorruptionException.class, () -> store.getAll(keys(20)));
+        assertThrows(CorruptionException.class, () -> store.getAll(keys(damaged + 10)));
     }
 
     @Test

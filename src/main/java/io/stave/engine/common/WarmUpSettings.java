@@ -1,0 +1,23 @@
+package io.stave.engine.common;
+
+import io.stave.engine.io.SpareMemory;
+import java.nio.file.Path;
+import java.util.concurrent.Semaphore;
+import java.util.function.LongSupplier;
+
+/**
+ * How stores warm the page cache.
+ *
+ * @param misses the number of reads that must have waited for the disk before each round
+ * @param pieceBytes how much is checked and read at a time
+ * @param spareMemory see {@link SpareMemory}
+ * @param turn shared by the stores of a process, so that one is warmed at a time
+ */
+public record WarmUpSettings(int misses, int pieceBytes, LongSupplier spareMemory, Semaphore turn) {
+
+    public static final WarmUpSettings DEFAULT =
+            new WarmUpSettings(1000, 1 << 20, new SpareMemory(Path.of("/")), new Semaphore(1));
+
+    public static final WarmUpSettings OFF =
+            new WarmUpSettings(0, DEFAULT.pieceBytes, DEFAULT.spareMemory, DEFAULT.turn);
+}

@@ -1,0 +1,118 @@
+package io.stave.engine.read;
+
+import io.stave.engine.common.EngineSettings;
+import io.stave.engine.io.Mapping;
+import io.stave.engine.segments.ReaderEpoch;
+import io.stave.engine.segments.Segment;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * One round of a {@link CacheWarmer}: reads segments into the page cache, piece by piece, for as long as the uncached
+ * rest of the whole store fits into half of the spare memory. Not thread-safe.
+ */
+final class WarmUp {
+
+    /** Other processes take memory too, not least by their own warm-ups. */
+    static final int PIECES_PER_MEMORY_CHECK = 8;
+
+    private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+    private final ReadPath path;
+    private final ReaderEpoch epoch;
+    private final EngineSettings settings;
+    private final int pieceBytes;
+    private final AtomicLong bytesRead;
+    private final AtomicBoolean missedRecently;
+    private long uncached;
+    private long pieces;
+
+    WarmUp(
+            ReadPath path,
+            ReaderEpoch epoch,
+            EngineSettings settings,
+            AtomicLong bytesRead,
+            AtomicBoolean missedRecently) {
+        this.path = path;
+        this.epoch = epoch;
+        this.settings = settings;
+        this.pieceBytes = settings.warmUp().pieceBytes();
+        this.bytesRead = bytesRead;
+        this.missedRecently = missedRecently;
+    }
+
+    /** Adds the id of each segment that it finishes to {@code done}. Returns false if memory was short. */
+    boolean read(List<Segment> segments, Set<Long> done) {
+        if (!storeFits()) {
+            return false;
+        }
+        for (Segment segment : segments) {
+            if (!read(segment)) {
+                return false;
+            }
+            done.add(segment.id());
+        }
+        return true;
+    }
+
+    private boolean storeFits() {
+        long budget = budget();
+        for (Segment segment : path.segments()) {
+            for (long offset = 0; offset < segment.length() && uncached <= budget; offset += pieceBytes) {
+                uncached += uncachedLength(segment, (int) offset);
+            }
+        }
+        return uncached <= budget && budget > 0;
+    }
+
+    private long budget() {
+        return settings.warmUp().spareMemory().getAsLong() / 2;
+    }
+
+    private boolean read(Segment segment) {
+        for (long offset = 0, end = segment.length(); offset < end; offset += pieceBytes) {
+            int length = uncachedLength(segment, (int) offset);
+            if (length == 0) {
+                continue;
+            }
+            if (++pieces % PIECES_PER_MEMORY_CHECK == 0 && Math.max(uncached, length) > budget()) {
+                return false;
+            }
+            long started = settings.clock().nanos();
+            // Outside the epoch, so that a slow disk delays neither the deletion of a merged segment nor a close.
+            if (!segment.mapping().load((int) offset, length)) {
+                break; // an I/O error is left for a get to report
+            }
+            uncached -= length;
+            bytesRead.addAndGet(length);
+            yieldToGets(settings.clock().nanos() - started);
+        }
+        return true;
+    }
+
+    /** Leaves the disk to gets for a third of the time, if they need it. */
+    private void yieldToGets(long readNanos) {
+        if (missedRecently.getAndSet(false)) {
+            settings.clock().sleep(Math.min(readNanos / 2, MAX_PAUSE_NANOS));
+        }
+    }
+
+    /** Returns the length of a piece, or 0 if all of it is cached or a merge has replaced its segment. */
+    private int uncachedLength(Segment segment, int offset) {
+        int slot = epoch.enter();
+        try {
+            if (!path.view().segments().isUnreplaced(segment)) {
+                return 0;
+            }
+            int length = (int) Math.min(pieceBytes, segment.length() - offset);
+            Mapping mapping = segment.mapping();
+            // An estimate would read the piece.
+            return mapping.estimatesResidency() || !mapping.resident(offset, length) ? length : 0;
+        } finally {
+            epoch.exit(slot);
+        }
+    }
+}
