@@ -509,7 +509,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- Signs the jars and bundles them for Maven Central. See docs/RELEASING.md. -->
+      <!-- Signs the jars and bundles them for Maven Central. See docs/internals/RELEASING.md. -->
       <id>release</id>
       <build>
         <plugins>

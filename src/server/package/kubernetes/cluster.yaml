@@ -1,4 +1,4 @@
-# A cluster of three nodes. Create the Secrets stave-tls and stave-join first: see docs/DEPLOYMENT.md.
+# A cluster of three nodes. Create the Secrets stave-tls and stave-join first: see docs/server/DEPLOYMENT.md.
 apiVersion: v1
 kind: Service
 metadata:

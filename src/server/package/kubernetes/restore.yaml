@@ -1,4 +1,4 @@
-# Restores the newest backup to stave-0's volume while no server is running: see docs/DEPLOYMENT.md.
+# Restores the newest backup to stave-0's volume while no server is running: see docs/server/DEPLOYMENT.md.
 apiVersion: batch/v1
 kind: Job
 metadata:

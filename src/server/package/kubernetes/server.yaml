@@ -1,4 +1,4 @@
-# A standalone server. Create the Secret stave-tls first: see docs/DEPLOYMENT.md.
+# A standalone server. Create the Secret stave-tls first: see docs/server/DEPLOYMENT.md.
 apiVersion: v1
 kind: Service
 metadata:

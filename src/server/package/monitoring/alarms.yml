@@ -1,4 +1,4 @@
-# Prometheus alert rules, loaded through 'rule_files' in prometheus.yml. See docs/OPERATIONS.md for details.
+# Prometheus alert rules, loaded through 'rule_files' in prometheus.yml. See docs/reference/METRICS.md for details.
 groups:
   - name: stave
     rules:

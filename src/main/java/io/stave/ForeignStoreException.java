@@ -21,7 +21,7 @@ public final class ForeignStoreException extends StaveException {
         super(
                 directory + " holds a RocksDB or LevelDB database (CURRENT and " + manifest
                         + "), which Stave cannot read. Nothing was changed; use another directory, and see"
-                        + " docs/ROCKSDB.md for how to move the data.",
+                        + " docs/manual/ROCKSDB.md for how to move the data.",
                 null);
     }
 }

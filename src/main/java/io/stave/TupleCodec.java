@@ -10,7 +10,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /**
- * The codec of {@link Codec#tuple}. Its bytes are a stored format, specified in {@code docs/FORMAT.md}:
+ * The codec of {@link Codec#tuple}. Its bytes are a stored format, specified in {@code docs/internals/FORMAT.md}:
  *
  * <pre>
  * tuple     = component component...

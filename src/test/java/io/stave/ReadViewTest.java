@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Reads the guide's orders, and their index by customer, through a store, a snapshot and a read-only store. */
+/** Reads the manual's orders, and their index by customer, through a store, a snapshot and a read-only store. */
 class ReadViewTest {
     private record OrderKey(String customer, long id) {}
 

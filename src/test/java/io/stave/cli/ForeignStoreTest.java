@@ -81,7 +81,7 @@ class ForeignStoreTest {
                 CommandResult.of("repair", foreign),
                 CommandResult.of("info", foreign))) {
             assertNotEquals(ExitCode.OK, result.code(), result::toString);
-            assertTrue(result.err().contains("docs/ROCKSDB.md"), result::toString);
+            assertTrue(result.err().contains("docs/manual/ROCKSDB.md"), result::toString);
         }
         assertEquals(before, DirectoryContent.of(foreign));
     }

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Follows the remedies that error messages and OPERATIONS.md give for a store's files, literally. The store has been
+ * Follows the remedies that error messages and the manual give for a store's files, literally. The store has been
  * written since its backup, and must end up complete and healthy. See also {@link ManifestRepairTest}.
  */
 class RemediesTest {

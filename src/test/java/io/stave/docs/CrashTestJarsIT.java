@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs the README's crash test outside the checkout, with only the jars that an application would have. */
+/** Runs the manual's crash test outside the checkout, with only the jars that an application would have. */
 class CrashTestJarsIT {
 
     private static final String LAUNCHER = """
@@ -31,8 +31,13 @@ class CrashTestJarsIT {
             }
             """;
 
-    private final String example =
-            String.join("\n", Pages.page("README.md").blocks("java").get(1).lines()) + '\n';
+    private final String example = String.join(
+                    "\n",
+                    Pages.page("docs/manual/CRASH-TESTS.md")
+                            .blocks("java")
+                            .get(1)
+                            .lines())
+            + '\n';
 
     @TempDir
     Path project;

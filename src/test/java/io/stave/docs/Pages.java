@@ -14,6 +14,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Gives the documentation tests access to the repository's Markdown pages and Java sources. */
 public final class Pages {
@@ -29,7 +31,17 @@ public final class Pages {
     private Pages() {}
 
     /** A fenced code block: its language and its lines. */
-    record Block(String language, List<String> lines) {}
+    record Block(String language, List<String> lines) {
+
+        /** Whether this is the output that follows the command in the first line, where "..." stands for any text. */
+        boolean showsOutput(String output) {
+            String shown = String.join("\n", lines.subList(1, lines.size()));
+            String pattern = Stream.of(shown.split("\\s*\\.\\.\\.\\s*", -1))
+                    .map(Pattern::quote)
+                    .collect(Collectors.joining(".*", "(?s)", ""));
+            return output.lines().collect(Collectors.joining("\n")).matches(pattern);
+        }
+    }
 
     /** A page: its prose, without fenced blocks, and the blocks. */
     record Page(Path path, String prose, List<Block> blocks) {
@@ -70,6 +82,11 @@ public final class Pages {
     /** Every page of the repository. */
     static List<Page> all() {
         return files(root(), ".md").stream().map(Pages::read).toList();
+    }
+
+    /** The pages below a directory, sorted by path. */
+    static List<Page> in(String directory) {
+        return files(root().resolve(directory), ".md").stream().map(Pages::read).toList();
     }
 
     /** Every Java source below {@code src}, whatever the source folder. */

@@ -24,12 +24,14 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /** Checks the documentation against the code: links, classes and their members, commands and limits. */
 class PagesTest {
 
     private static final Pattern LINK = Pattern.compile("\\[[^\\]]*\\]\\(([^)\\s]+)\\)");
+    private static final Pattern PAGE_PATH = Pattern.compile("docs/[\\w/-]+\\.md");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ +(.*)$");
 
     /** A Java type name, optionally with members: {@code Stave.open(path)}, {@code RecoveryReport#cuts}. */
@@ -99,6 +101,39 @@ class PagesTest {
         }
         assertEquals(List.of(), broken);
         assertTrue(checked > 10, "only " + checked + " links were found");
+    }
+
+    @Test
+    void indexListsEveryPage() {
+        String index = Pages.page("docs/README.md").prose();
+        for (String directory : List.of("manual", "reference", "server", "kafka", "internals")) {
+            for (Page page : Pages.in("docs/" + directory)) {
+                String link = "(" + directory + "/" + page.path().getFileName() + ")";
+                assertTrue(index.contains(link), "docs/README.md does not list " + page);
+            }
+        }
+    }
+
+    @Test
+    void manualStaysShort() {
+        int words = Pages.in("docs/manual").stream()
+                .mapToInt(page -> Pages.text(page.path()).split("\\s+").length)
+                .sum();
+        assertTrue(words <= 15_000, "the manual has " + words + " words: move details to the reference");
+    }
+
+    @Test
+    void everyPageNamedInASourceExists() {
+        List<String> missing = new ArrayList<>();
+        for (Path source : Pages.sources()) {
+            Matcher page = PAGE_PATH.matcher(Pages.text(source));
+            while (page.find()) {
+                if (!Files.exists(Pages.root().resolve(page.group()))) {
+                    missing.add(source.getFileName() + ": " + page.group());
+                }
+            }
+        }
+        assertEquals(List.of(), missing);
     }
 
     private static boolean resolves(Page from, String target) {
@@ -208,7 +243,7 @@ class PagesTest {
                                 line.replaceFirst("\\s+#.*", "").strip().replaceFirst("^\\$ ", "")));
             }
         }
-        commands.removeIf(command -> !command.matches("(\\./|\\.ci/|mvn ).*"));
+        commands.removeIf(command -> !command.matches("(\\./|\\.ci/|docs/\\w+/(run|build)|mvn ).*"));
         return commands;
     }
 
@@ -288,8 +323,8 @@ class PagesTest {
     }
 
     @Test
-    void limitsInTheGuideMatchTheCode() {
-        String guide = Pages.page("docs/GUIDE.md").prose();
+    void limitsInTheReferenceMatchTheCode() {
+        String reference = Pages.in("docs/reference").stream().map(Page::prose).collect(Collectors.joining());
         Options options = Options.defaults();
         MergePolicy merges = options.mergePolicy();
         for (String fact : List.of(
@@ -315,20 +350,20 @@ class PagesTest {
                 "`MergePolicy.smallSegments` | " + merges.smallSegments(),
                 "`MergePolicy.maxDeadRatio` | " + merges.maxDeadRatio(),
                 "`WriteOptions.overflow` | `" + WriteOptions.defaults().overflow() + "`")) {
-            assertTrue(guide.contains(fact), "the guide does not say: " + fact);
+            assertTrue(reference.contains(fact), "the reference does not say: " + fact);
         }
     }
 
     @Test
-    void guideMentionsEveryOption() {
-        String guide = Pages.page("docs/GUIDE.md").prose();
+    void referenceMentionsEveryOption() {
+        String reference = Pages.page("docs/reference/OPTIONS.md").prose();
         for (Class<?> options : List.of(Options.class, WriteOptions.class, MergePolicy.class)) {
             for (Method method : options.getMethods()) {
                 String name = "`" + options.getSimpleName() + "." + method.getName() + "`";
                 boolean setter = method.getParameterCount() > 0
                         && method.getReturnType() == options
                         && !method.isAnnotationPresent(Deprecated.class);
-                assertTrue(!setter || guide.contains(name), "the guide does not say what " + name + " does");
+                assertTrue(!setter || reference.contains(name), "the reference does not say what " + name + " does");
             }
         }
     }

@@ -34,7 +34,7 @@ class ReadmeExampleTest {
 
     private static String example() {
         List<Block> blocks = Pages.page("README.md").blocks("java");
-        assertEquals(2, blocks.size(), "this example, and the one that CrashTestJarsIT runs");
+        assertEquals(1, blocks.size(), "each example needs a test");
         List<String> lines = blocks.get(0).lines();
 
         return String.join("\n", lines) + "\n";

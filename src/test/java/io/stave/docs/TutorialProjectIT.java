@@ -11,8 +11,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -25,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "symbolic links need a privilege")
 class TutorialProjectIT {
 
-    private final Page page = Pages.page("docs/START.md");
+    private final Page page = Pages.page("docs/manual/START.md");
 
     @TempDir
     Path directory;
@@ -38,7 +36,9 @@ class TutorialProjectIT {
                 "SKIPPED: mvn is not on the PATH");
         Path project = directory.resolve("project");
         write(project.resolve("pom.xml"), "xml", 0);
-        write(project.resolve("src/main/java/JobQueue.java"), "java", 0);
+        Files.copy(
+                Pages.root().resolve("docs/examples/JobQueue.java"),
+                Files.createDirectories(project.resolve("src/main/java")).resolve("JobQueue.java"));
         write(project.resolve("src/test/java/JobQueueTest.java"), "java", 1);
         Path log = directory.resolve("log");
 
@@ -55,12 +55,7 @@ class TutorialProjectIT {
             maven.destroyForcibly();
         }
 
-        List<String> shown = page.blocks("console").get(1).lines();
-        String expected = Stream.of(
-                        String.join("\n", shown.subList(1, shown.size())).split("\\s*\\.\\.\\.\\s*", -1))
-                .map(Pattern::quote)
-                .collect(Collectors.joining(".*", "(?s)", ".*"));
-        assertTrue(Pages.text(log).matches(expected), () -> Pages.text(log));
+        assertTrue(page.blocks("console").get(1).showsOutput(Pages.text(log)), () -> Pages.text(log));
     }
 
     private void write(Path file, String language, int block) throws IOException {

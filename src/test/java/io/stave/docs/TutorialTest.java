@@ -45,17 +45,23 @@ class TutorialTest {
             }
             """;
 
-    private final Page page = Pages.page("docs/START.md");
+    private final Page page = Pages.page("docs/manual/START.md");
+    private final String queue = Pages.text(Pages.root().resolve("docs/examples/JobQueue.java"));
 
     @TempDir
     private Path directory;
 
-    /** Joins the page's classes and a launcher into one file. */
+    /** Joins the queue, the page's test and a launcher into one file. */
     private String source(String launcher) {
-        return page.blocks("java").stream()
-                .flatMap(block -> block.lines().stream())
+        return Stream.concat(queue.lines(), page.blocks("java").get(1).lines().stream())
                 .sorted(Comparator.comparing(line -> !line.startsWith("import ")))
                 .collect(Collectors.joining("\n", "", "\n" + launcher));
+    }
+
+    @Test
+    void excerptIsPartOfTheProgram() {
+        String excerpt = String.join("\n", page.blocks("java").get(0).lines());
+        assertTrue(queue.replaceAll("\\s+", " ").contains(excerpt.replaceAll("\\s+", " ")));
     }
 
     @Test

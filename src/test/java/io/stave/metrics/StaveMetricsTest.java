@@ -331,7 +331,7 @@ class StaveMetricsTest {
     @Test
     void everyNumberOfTheStatisticsIsDeclaredAndInTheManual() throws IOException {
         Set<String> documented = new HashSet<>();
-        for (String row : Files.readAllLines(Path.of("docs/OPERATIONS.md"))) {
+        for (String row : Files.readAllLines(Path.of("docs/reference/METRICS.md"))) {
             String[] names = row.startsWith("| `") ? row.split("\\|")[1].split("`") : new String[0];
             for (int i = 1; i < names.length; i += 2) {
                 documented.add(names[i].startsWith(".") ? names[1].split("\\.")[0] + names[i] : names[i]);

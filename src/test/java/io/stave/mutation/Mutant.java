@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
  * A small source change that violates an invariant.
  *
  * @param name a description of the injected bug
- * @param upholds the invariants that the original lines enforce, as in DURABILITY.md
+ * @param upholds the invariants that the original lines enforce, as in RECOVERY.md
  * @param edits one per file; more than one if the code has a second guard
  * @param tests simple names of the test classes, at least one of which must fail
  * @param often whether {@link MutationSampleTest} runs it

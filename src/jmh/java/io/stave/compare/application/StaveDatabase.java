@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
 
-/** The application on Stave with default options, using the key spaces, transactions and index of the guide. */
+/** The application on Stave with default options, using the key spaces, transactions and index of the manual. */
 final class StaveDatabase implements Database {
     private record IndexKey(long customer, long id) {}
 

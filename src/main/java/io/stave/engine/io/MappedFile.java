@@ -8,7 +8,7 @@ import java.nio.ByteBuffer;
  * release the mapping, which its owner must keep alive while this is in use.
  *
  * <p>Reads return a copy, so callers never checksum the mapping itself. An I/O error on a mapped page would crash the
- * JVM inside its checksum intrinsic, whereas during a copy it only throws (invariant I9 in DURABILITY.md).
+ * JVM inside its checksum intrinsic, whereas during a copy it only throws (invariant I9 in RECOVERY.md).
  */
 public final class MappedFile implements ReadableFile {
 

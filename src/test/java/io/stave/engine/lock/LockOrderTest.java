@@ -55,7 +55,7 @@ class LockOrderTest {
     void architecturePageListsTheRanksInOrderAndWhichAllowIo() throws IOException {
         List<String> rows = new ArrayList<>();
         Matcher row = Pattern.compile("(?m)^\\| `([A-Z_]+)` \\|.*\\| (yes|no) \\|$")
-                .matcher(Files.readString(Path.of("docs/ARCHITECTURE.md")));
+                .matcher(Files.readString(Path.of("docs/internals/ARCHITECTURE.md")));
         while (row.find()) {
             rows.add(row.group(1) + " " + row.group(2));
         }

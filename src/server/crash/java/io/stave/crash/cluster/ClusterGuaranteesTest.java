@@ -284,11 +284,11 @@ class ClusterGuaranteesTest {
     /** The errors that the clients tolerate must be exactly those in the documentation's tables. */
     @Test
     void toleratedErrorCodesMatchTheDocumentation() throws IOException {
-        String http = Files.readString(Path.of("docs/HTTP.md"));
+        String http = Files.readString(Path.of("docs/server/HTTP.md"));
         KnownErrors.HTTP.forEach((status, codes) -> codes.forEach(code -> assertTrue(
                 http.lines().anyMatch(line -> line.startsWith("| " + status + " |") && line.contains("`" + code + "`")),
                 status + " " + code)));
-        String redis = Files.readString(Path.of("docs/REDIS.md"));
+        String redis = Files.readString(Path.of("docs/server/REDIS.md"));
         KnownErrors.REDIS
                 .keySet()
                 .forEach(word -> assertTrue(

@@ -20,19 +20,19 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests that {@code hints/FORMAT.md} and the golden file both show the hint of the example segment in
- * {@code docs/FORMAT.md}.
+ * {@code docs/internals/FORMAT.md}.
  */
 class HintPageTest {
 
     private static final Path PAGE = Path.of("hints/FORMAT.md");
-    private static final Path SEGMENT_PAGE = Path.of("docs/FORMAT.md");
+    private static final Path SEGMENT_PAGE = Path.of("docs/internals/FORMAT.md");
     private static final Path GOLDEN = Path.of("hints/golden-v3.hint");
     private static final Path GOLDEN_1 = Path.of("hints/golden-v1.hint");
 
     private static final ListedSegment SEGMENT = ListedSegment.sealed(
             new StoreId(0x1716151413121110L, 0x1F1E1D1C1B1A1918L), 7, 194, 0x12FEBD11CED46EBCL, 41, 43);
 
-    /** The secret of the MANIFEST in {@code docs/FORMAT.md}. */
+    /** The secret of the MANIFEST in {@code docs/internals/FORMAT.md}. */
     private static final KeyHash HASH = new KeyHash(0x2726252423222120L, 0x2F2E2D2C2B2A2928L);
 
     private static final long APPLE = 0xF6D7E68782A829EEL;

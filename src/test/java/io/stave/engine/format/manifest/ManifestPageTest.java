@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests that the MANIFEST example in {@code docs/FORMAT.md} matches what the code writes. */
+/** Tests that the MANIFEST example in {@code docs/internals/FORMAT.md} matches what the code writes. */
 class ManifestPageTest {
 
     @Test
@@ -28,6 +28,6 @@ class ManifestPageTest {
                         ListedSegment.active(storeId, 8, 44)));
         SimulatedDirectory directory = new SimulatedDirectory();
         ManifestFile.install(directory, manifest);
-        PageExample.assertShown(Path.of("docs/FORMAT.md"), "manifest", directory.content(ManifestFile.NAME));
+        PageExample.assertShown(Path.of("docs/internals/FORMAT.md"), "manifest", directory.content(ManifestFile.NAME));
     }
 }

@@ -13,10 +13,10 @@ import java.util.List;
 import java.util.Locale;
 import org.junit.jupiter.api.Test;
 
-/** Tests that the segment example in {@code docs/FORMAT.md} matches what the code writes. */
+/** Tests that the segment example in {@code docs/internals/FORMAT.md} matches what the code writes. */
 class FormatPageTest {
 
-    private static final Path PAGE = Path.of("docs/FORMAT.md");
+    private static final Path PAGE = Path.of("docs/internals/FORMAT.md");
     private static final StoreId STORE = new StoreId(0x1716151413121110L, 0x1F1E1D1C1B1A1918L);
     private static final long SEGMENT = 7;
 
