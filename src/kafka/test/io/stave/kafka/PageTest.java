@@ -23,9 +23,9 @@ import org.apache.kafka.streams.TopologyTestDriver;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks docs/KAFKA.md against the code. */
+/** Checks docs/kafka/README.md against the code. */
 class PageTest {
-    private static final Path PAGE = Path.of("docs/KAFKA.md");
+    private static final Path PAGE = Path.of("docs/kafka/README.md");
 
     @TempDir
     Path directory;
