@@ -1,12 +1,16 @@
 package io.stave.engine.merge;
 
+import io.stave.CorruptionException;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintBatch;
 import io.stave.engine.format.hint.KeyFilter;
 import io.stave.engine.format.hint.SortedHint;
 import io.stave.engine.format.segment.KeyEntry;
+import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.segments.Segment;
+import java.io.IOException;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.function.LongConsumer;
@@ -17,7 +21,8 @@ import java.util.function.LongConsumer;
  *
  * <p>A tombstone may be dropped if every live segment with older records is an input of the merge, lacks the key, or
  * has a newer record of it. The Bloom filter rules out most keys, and the hint's entries decide the rest: among
- * hundreds of filters, one nearly always matches by chance. A segment without a usable hint may contain any key.
+ * hundreds of filters, one nearly always matches by chance. A segment without a usable hint is scanned: a full disk has
+ * no room to write the hint until the tombstones are gone. One that cannot be read may contain any key.
  *
  * <p>The tombstones of a batch are evaluated together, one segment at a time, so the heap holds one filter and index.
  */
@@ -81,8 +86,36 @@ final class TombstoneRule {
         }
         if (filter != null && !matches.isEmpty()) {
             clearFalseMatches(other, batch, matches);
+        } else if (!matches.isEmpty() && other.state() == Segment.State.SEALED && !other.damaged()) {
+            clearByScan(other, batch, matches);
         }
         return matches;
+    }
+
+    /** Compares fingerprints, since a collision only keeps a tombstone. */
+    private void clearByScan(Segment other, HintBatch batch, BitSet matches) {
+        long[] wanted = matches.stream().mapToLong(batch::high).sorted().toArray();
+        long[] oldest = new long[wanted.length];
+        Arrays.fill(oldest, Long.MAX_VALUE);
+        Fingerprint fingerprint = new Fingerprint();
+        try {
+            other.hint().readOrScan(entry -> {
+                hash.hash(entry.buffer(), entry.keyPosition(), entry.keyLength(), fingerprint);
+                int at = Arrays.binarySearch(wanted, fingerprint.high);
+                if (at >= 0) {
+                    oldest[at] = Math.min(oldest[at], entry.sequence());
+                }
+                worked.accept(PROBE);
+            });
+        } catch (IOException | CorruptionException e) {
+            return;
+        }
+        for (int i = matches.nextSetBit(0); i >= 0; i = matches.nextSetBit(i + 1)) {
+            matches.set(
+                    i,
+                    oldest[Arrays.binarySearch(wanted, batch.high(i))]
+                            <= batch.entry(i).sequence());
+        }
     }
 
     private void clearFalseMatches(Segment other, HintBatch batch, BitSet matches) {

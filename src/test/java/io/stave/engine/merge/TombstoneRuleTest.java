@@ -30,6 +30,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests when a merge may drop a tombstone (I6). */
 class TombstoneRuleTest {
@@ -129,19 +131,36 @@ class TombstoneRuleTest {
         assertTrue(mustKeep(List.of(older), "a", 3));
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void olderSegmentWithoutAUsableHintIsScanned(boolean missing) throws IOException {
+        Segment older = sealed(new LogFile(1, 1).put(1, "a", "1").tombstone(9, "b"));
+        if (missing) {
+            directory.delete(HintFile.name(1));
+        } else {
+            damageEnd(HintFile.name(1));
+        }
+        consider("a", 2);
+        consider("b", 3);
+        consider("c", 4);
+        consider("b", 10);
+        assertEquals(List.of(3L, 4L), droppable(List.of(older)));
+    }
+
     @Test
-    void tombstonesAreKeptIfOlderSegmentHasNoUsableHint() throws IOException {
+    void tombstonesAreKeptIfNeitherAnOlderSegmentNorItsHintCanBeRead() throws IOException {
         Segment older = sealed(new LogFile(1, 1).put(1, "a", "1"));
-        byte[] hint = directory.content(HintFile.name(1));
-        assertFalse(mustKeep(List.of(older), "c", 3));
-
-        byte[] damaged = hint.clone();
-        damaged[hint.length - 6] ^= 1;
-        directory.damage(HintFile.name(1), damaged);
-        assertTrue(mustKeep(List.of(older), "c", 3));
-
         directory.delete(HintFile.name(1));
+        damageEnd(older.name());
         assertTrue(mustKeep(List.of(older), "c", 3));
+        directory.delete(older.name());
+        assertTrue(mustKeep(List.of(older), "c", 3));
+    }
+
+    private void damageEnd(String name) throws IOException {
+        byte[] bytes = directory.content(name).clone();
+        bytes[bytes.length - 6] ^= 1;
+        directory.damage(name, bytes);
     }
 
     @Test
