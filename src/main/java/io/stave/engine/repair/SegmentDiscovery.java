@@ -196,7 +196,7 @@ final class SegmentDiscovery {
     private void addWithoutHeader(long id) throws IOException {
         HintHeader hint = hint(id);
         String name = SegmentNames.segment(id);
-        if (hint != null && (writers.isEmpty() || writers.containsValue(hint.storeId()) || directory.exists(name))) {
+        if (hint != null && (mayHaveWrittenHere(hint.storeId()) || directory.exists(name))) {
             add(hint.storeId(), id, null);
             return;
         }
@@ -224,6 +224,14 @@ final class SegmentDiscovery {
                 hintedOnly.add(id);
             }
         }
+    }
+
+    /** A restored store that has lost all its own segments may still be named in {@link MergedFile}. */
+    private boolean mayHaveWrittenHere(StoreId store) {
+        Manifest list = merged();
+        return writers.isEmpty()
+                || writers.containsValue(store)
+                || (list != null && list.storeId().equals(store));
     }
 
     private void add(StoreId storeId, long id, @Nullable SegmentHeader header) {

@@ -238,4 +238,32 @@ class RepairLogTest {
         Rebuild rebuild = SimulatedRepair.run(files, new SimulatedDirectory()).rebuild();
         assertTrue(rebuild.warnings().toString().contains("no record of " + output.fileName()), rebuild::toString);
     }
+
+    @Test
+    void rebuildNamesTheKeysOfARestoredStoresOnlySegment(@TempDir Path root) throws IOException {
+        Options manual = Options.defaults().mergePolicy(MergePolicy.manual());
+        for (int i = 0; i < 2; i++) {
+            try (Stave original = Stave.open(root.resolve("original"), manual)) {
+                original.put(new byte[] {1}, new byte[500]);
+                original.checkpoint(root.resolve("backup"));
+            }
+        }
+        Path restored = root.resolve("restored");
+        Stave.restore(root.resolve("backup"), restored);
+        String own;
+        try (Stave store = Stave.open(restored, manual)) {
+            store.put(new byte[] {2}, new byte[500]);
+            assertEquals(List.of(), store.merge(List.of(1L)).outputs());
+            own = store.stats().segments().get(1).fileName();
+        }
+        Files.delete(restored.resolve(own));
+        Files.delete(restored.resolve(ManifestFile.NAME));
+        try (StoreDirectory files = RealDirectory.open(restored)) {
+            assertEquals(
+                    1,
+                    SimulatedRepair.run(files, new SimulatedDirectory())
+                            .losses()
+                            .keys());
+        }
+    }
 }
