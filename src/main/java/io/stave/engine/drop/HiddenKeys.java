@@ -12,6 +12,7 @@ import io.stave.engine.query.range.MergedKeys;
 import io.stave.engine.query.snapshot.SeenRecords;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.segments.Truncations;
 import io.stave.engine.write.KeydirUpdater;
 import io.stave.internal.Bounds;
 import java.nio.ByteBuffer;
@@ -201,6 +202,11 @@ final class HiddenKeys {
     /** The number of keys that were read, hidden or not. */
     int visited() {
         return keys;
+    }
+
+    /** Tells merges which segments this step is emptying. */
+    void reportTo(Truncations truncations) {
+        truncations.removing(newest.sequence(), puts.stream().mapToInt(Put::segment));
     }
 
     int count() {

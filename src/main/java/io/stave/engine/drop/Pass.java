@@ -125,6 +125,7 @@ final class Pass {
                 SeenRecords seen = snapshots.seenBefore(purge.oldest().sequence());
                 step.withhold(part -> seen, reads, context.keydir);
             }
+            step.reportTo(context.store.truncations);
             if (!take(purge, step)) {
                 return false;
             }

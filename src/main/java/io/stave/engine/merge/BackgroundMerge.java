@@ -320,7 +320,8 @@ public final class BackgroundMerge {
         if (plan.isEmpty()) {
             idle = true;
             withoutGain.clear();
-            return catchingUp ? Worker.UNTIL_WOKEN : Math.min(untilNextExclusionEnds(), reportConversion());
+            long recheck = Math.min(untilNextExclusionEnds(), expiryWait.recheckNanos());
+            return catchingUp ? Worker.UNTIL_WOKEN : Math.min(recheck, reportConversion());
         }
         round(plan, room.pressure());
         return 0;

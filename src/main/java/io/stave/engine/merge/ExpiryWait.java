@@ -3,10 +3,12 @@ package io.stave.engine.merge;
 import io.stave.DiskRoom.Level;
 import io.stave.MergePlan;
 import io.stave.MergePolicy;
+import io.stave.engine.common.Worker;
 import io.stave.engine.disk.MergeController;
 import io.stave.engine.format.hint.HintVisitor;
 import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.segments.Truncations;
 import io.stave.engine.storage.Storage;
 import java.time.Duration;
 import java.util.HashMap;
@@ -19,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps background merges from copying records that are about to expire. A segment that is worth merging waits until
- * little more is live in it than the records that outlast {@link #LIMIT}. Nothing is stored, so a restart decides anew.
- * Confined to the merge worker.
+ * little more is live in it than the records that outlast {@link #LIMIT}. It also waits during {@link Truncations}.
+ * Nothing is stored, so a restart decides anew. Confined to the merge worker.
  */
 final class ExpiryWait {
 
@@ -33,6 +35,7 @@ final class ExpiryWait {
     private final Storage store;
     private final MergeController controller;
     private final Map<Long, Forecast> forecasts = new HashMap<>();
+    private long recheckNanos = Worker.UNTIL_WOKEN;
 
     /** The lifetimes of a segment's puts. It includes those that were replaced, which can only shorten the wait. */
     private final class Forecast implements HintVisitor {
@@ -63,12 +66,13 @@ final class ExpiryWait {
     }
 
     /**
-     * Returns a plan without the segments that should wait. While one does, its sweeps keep waking the worker.
+     * Returns a plan without the segments that should wait.
      *
      * @param planner plans a round that leaves the garbage of the segments with these ids. It may still combine them if
      *     they are small
      */
     MergePlan plan(Level pressure, Function<Set<Long>, MergePlan> planner) {
+        recheckNanos = Worker.UNTIL_WOKEN;
         forecasts.keySet().removeIf(id -> store.segments.unreplaced(id.intValue()) == null);
         MergePlan plan = planner.apply(Set.of());
         if (plan.isEmpty() || pressure != Level.AMPLE || !controller.mayPostpone()) {
@@ -82,6 +86,11 @@ final class ExpiryWait {
         return plan;
     }
 
+    /** The delay after which to repeat the last plan. A wait for expiry needs none, since sweeps wake the worker. */
+    long recheckNanos() {
+        return recheckNanos;
+    }
+
     private List<Long> waitingAmong(List<Long> ids) {
         return ids.stream()
                 .filter(id -> waits(store.segments.unreplaced(id.intValue())))
@@ -89,13 +98,18 @@ final class ExpiryWait {
     }
 
     private boolean waits(@Nullable Segment segment) {
-        if (segment == null
-                || segment.liveBytes() == 0
-                || segment.earliestExpiry() > horizon()
-                || isOverALimit(segment)) {
+        if (segment == null || segment.liveBytes() == 0 || isOverALimit(segment)) {
             return false;
         }
-        return forecasts.computeIfAbsent(segment.id(), id -> forecast(segment)).holdsBack(segment);
+        long truncating = store.truncations.remainingNanos(segment, LIMIT);
+        if (truncating > 0) {
+            recheckNanos = Math.min(recheckNanos, truncating);
+            return true;
+        }
+        return segment.earliestExpiry() <= horizon()
+                && forecasts
+                        .computeIfAbsent(segment.id(), id -> forecast(segment))
+                        .holdsBack(segment);
     }
 
     /** The default ratio is a guess that the rest of a segment lasts, but the user's own is a limit. */

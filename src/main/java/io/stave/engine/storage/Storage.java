@@ -35,6 +35,7 @@ import io.stave.engine.segments.ReaderEpoch;
 import io.stave.engine.segments.Reclaimer;
 import io.stave.engine.segments.StoreFiles;
 import io.stave.engine.segments.StoreLock;
+import io.stave.engine.segments.Truncations;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.function.LongSupplier;
@@ -68,6 +69,7 @@ public final class Storage {
     public final HintBuilder hints;
     public final DiskSpace space;
     public final SegmentSizing sizing;
+    public final Truncations truncations;
 
     // Keys.
     public final KeyHash hash;
@@ -99,6 +101,7 @@ public final class Storage {
         this.options = options;
         this.settings = settings;
         this.events = events;
+        this.truncations = new Truncations(settings.clock());
         this.logger = new StoreLog(directory.path());
         this.errorHandler = new BackgroundErrorHandler(events::stopped, logger);
         ReaderEpoch epoch = new ReaderEpoch();

@@ -18,12 +18,14 @@ import io.stave.engine.common.IndexSettings;
 import io.stave.engine.common.Scheduler;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.SimulatedProcess;
+import io.stave.engine.segments.Truncations;
 import io.stave.engine.support.QuietLog;
 import io.stave.engine.support.TestClock;
 import io.stave.engine.support.TestNanoClock;
 import java.time.Duration;
 import java.util.Random;
 import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -104,6 +106,44 @@ class ExpiryWaitTest {
         Random random = new Random(1);
         assertTrue(cache(() -> random.nextInt(1, 20_000)) > 0);
         assertTrue(0.28 < maxGarbage && maxGarbage < 0.37, maxGarbage + " garbage");
+    }
+
+    private static void truncate(Stave store, int firstKept) {
+        store.dropRange(null, Codec.INTEGER.encode(firstKept));
+        while (StoreInternals.purge(store)) {}
+    }
+
+    @Test
+    void logThatIsTruncatedInSmallStepsIsNeverCopied() {
+        try (Stave store = open()) {
+            for (int step = 0; step < 150; step++) {
+                IntStream.range(0, 10).forEach(i -> put(store, 0));
+                truncate(store, keys - 700);
+                elapsed.now += 250_000_000;
+                settle(store);
+            }
+            assertTrue(store.stats().merges().count() > 5);
+            assertEquals(0, store.stats().merges().bytesWritten());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 2, 6})
+    void onlyASeriesOfDropsIsAwaitedUntilItPauses(int secondsBetweenDrops) {
+        try (Stave store = open()) {
+            IntStream.range(0, 500).forEach(i -> put(store, 0));
+            truncate(store, 10);
+            elapsed.now += secondsBetweenDrops * 1_000_000_000L;
+            truncate(store, 50);
+            assertEquals(secondsBetweenDrops == 2, waits(store));
+            if (waits(store)) {
+                assertEquals(
+                        Truncations.MAX_PAUSE_NANOS,
+                        StoreInternals.backgroundMerge(store).work());
+                elapsed.now += Truncations.MAX_PAUSE_NANOS;
+                assertFalse(waits(store));
+            }
+        }
     }
 
     /** Leaves a first segment of which two thirds have expired, among permanent keys. */
