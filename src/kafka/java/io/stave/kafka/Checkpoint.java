@@ -40,7 +40,7 @@ final class Checkpoint {
     /** Windows and sessions before this time have expired. */
     long oldestLive;
 
-    /** The committed changelog offsets. */
+    /** The committed changelog offsets, including those of earlier changelogs. */
     Map<TopicPartition, Long> offsets = Map.of();
 
     /** The input offsets that the data reflects, for interactive queries. */

@@ -8,6 +8,7 @@ import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.StoreClosedException;
+import io.stave.StoreFullException;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.HashMap;
@@ -465,6 +466,11 @@ final class Storage {
      */
     private Map<TopicPartition, Long> covered(Map<TopicPartition, Long> offsets) {
         Map<TopicPartition, Long> covered = new HashMap<>();
+        if (!offsets.isEmpty() && !task.global()) {
+            // A table may return to an earlier changelog, whose old records must not be replayed over newer rows.
+            covered.putAll(checkpoint.offsets);
+            covered.keySet().removeAll(offsets.keySet());
+        }
         offsets.forEach((changelog, offset) -> {
             Long known = checkpoint.offsets.get(changelog);
             if (offset != null && (writes > 0 || offset < 0)) {
@@ -522,6 +528,10 @@ final class Storage {
     }
 
     private RuntimeException translate(StaveException e) {
+        if (e instanceof StoreFullException) {
+            return new ProcessorStateException(
+                    "The disk of state store " + files.directory() + " is full. Free some space and restart", e);
+        }
         return e instanceof StoreClosedException
                 ? closed()
                 : new ProcessorStateException("State store " + files.directory() + " failed: " + e.getMessage(), e);

@@ -10,7 +10,6 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import io.stave.Stave;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -70,20 +69,8 @@ class PortableRestartTest {
     private void kill() throws IOException {
         Path from = state();
         runs++;
-        copyDurableFiles(from, state());
+        TestTask.copyDurableFiles(from, state());
         close();
-    }
-
-    /** Unlike {@code Files.walk}, this tolerates the temporary files that an open store renames meanwhile. */
-    private static void copyDurableFiles(Path from, Path to) throws IOException {
-        Files.createDirectories(to);
-        for (File file : from.toFile().listFiles()) {
-            if (file.isDirectory()) {
-                copyDurableFiles(file.toPath(), to.resolve(file.getName()));
-            } else if (file.getName().matches("MANIFEST|.*\\.(seg|checkpoint)")) {
-                Files.copy(file.toPath(), to.resolve(file.getName()));
-            }
-        }
     }
 
     @AfterEach
@@ -200,6 +187,18 @@ class PortableRestartTest {
         }
         start(sourceTable(false, INPUT));
         assertEquals(INPUT, table().get("a"));
+    }
+
+    @Test
+    void optimizationKeepsTheOffsetOfATablesOwnChangelog() throws IOException {
+        start(builder -> builder.table(INPUT, Materialized.as("table")));
+        send(INPUT, "a");
+        Map<TopicPartition, Long> own = offsets();
+        kill();
+        start(sourceTable(false, INPUT));
+        send(INPUT, "a");
+        assertEquals(2, offsets().size());
+        assertTrue(offsets().entrySet().containsAll(own.entrySet()));
     }
 
     @Test

@@ -73,9 +73,8 @@ class RestartTest {
             }
             long written = task.metric("stave-disk-bytes");
             Set<Long> seen = new HashSet<>();
-            for (long lost = 0; lost <= 1000; lost += 40) {
-                Path copy = task.killedCopy(killed.resolve("lost-" + lost));
-                TestTask.truncateLog(copy, written - lost);
+            for (long lost = 0; lost <= written; lost += 40) {
+                Path copy = task.powerCutCopy(killed.resolve("lost-" + lost), store, lost);
                 try (TestTask restarted = new TestTask(copy)) {
                     KeyValueStore<Bytes, byte[]> recovered = restarted.keyValues("store");
                     long offset = Objects.requireNonNullElse(recovered.committedOffset(CHANGELOG), -1L);

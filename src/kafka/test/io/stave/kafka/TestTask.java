@@ -3,6 +3,8 @@ package io.stave.kafka;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.stave.SegmentStats;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,7 +14,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
-import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.utils.Bytes;
@@ -41,6 +42,8 @@ final class TestTask implements AutoCloseable {
             StreamsConfig.EXACTLY_ONCE_V2,
             StreamsConfig.TRANSACTIONAL_STATE_STORES_CONFIG,
             true);
+
+    private static final int SEGMENT_HEADER = 64;
 
     final InternalMockProcessorContext<Object, Object> context;
     private final Path directory;
@@ -92,28 +95,33 @@ final class TestTask implements AutoCloseable {
 
     /** Copies the files of the idle task, which gives the state that a killed process leaves. */
     Path killedCopy(Path target) throws IOException {
-        try (Stream<Path> files = Files.walk(directory)) {
-            for (Path file : files.toList()) {
-                Path copy = target.resolve(directory.relativize(file));
-                if (Files.isDirectory(file)) {
-                    Files.createDirectories(copy);
-                } else if (file.getFileName().toString().matches("MANIFEST|.*\\.seg")) {
-                    Files.copy(file, copy);
-                }
-            }
-        }
+        copyDurableFiles(directory, target);
         return target;
     }
 
-    /** Shortens the log of a task's only store, which must still be in its first segment, as a power cut would. */
-    static void truncateLog(Path task, long length) throws IOException {
-        try (Stream<Path> files = Files.walk(task)) {
-            Path log = files.filter(file -> file.toString().endsWith(".seg"))
-                    .sorted()
-                    .findFirst()
-                    .orElseThrow();
-            Files.write(log, Arrays.copyOf(Files.readAllBytes(log), (int) length));
+    /** Unlike {@code Files.walk}, this tolerates the temporary files that an open store renames meanwhile. */
+    static void copyDurableFiles(Path from, Path to) throws IOException {
+        Files.createDirectories(to);
+        for (File file : from.toFile().listFiles()) {
+            if (file.isDirectory()) {
+                copyDurableFiles(file.toPath(), to.resolve(file.getName()));
+            } else if (file.getName().matches("MANIFEST|.*\\.(seg|checkpoint)")) {
+                Files.copy(file.toPath(), to.resolve(file.getName()));
+            }
         }
+    }
+
+    /** Like {@link #killedCopy}, but a power cut also takes up to {@code lost} bytes from the end of a store's log. */
+    Path powerCutCopy(Path target, StateStore store, long lost) throws IOException {
+        killedCopy(target);
+        for (SegmentStats segment : ((AbstractStore) store).storage().stats().segments()) {
+            if (segment.state() == SegmentStats.State.ACTIVE) {
+                Path log = new StoreFiles(target, store.name()).directory().resolve(segment.fileName());
+                Files.write(log, Arrays.copyOf(Files.readAllBytes(log), (int)
+                        Math.max(SEGMENT_HEADER, segment.length() - lost)));
+            }
+        }
+        return target;
     }
 
     long metric(String name) {

@@ -13,6 +13,8 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.MergePolicy;
+import io.stave.Options;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -21,6 +23,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -55,6 +58,14 @@ class TransactionModelTest {
     private record Change(String key, long time, String value) {}
 
     private record OpenIterator(KeyValueIterator<?, byte[]> actual, Iterator<String> expected) {}
+
+    /** A merge would change the files while they are copied. */
+    public static final class NoMerges implements StaveConfigSetter {
+        @Override
+        public Options configure(String store, Options options, Map<String, Object> config) {
+            return options.mergePolicy(MergePolicy.manual());
+        }
+    }
 
     @TempDir
     Path root;
@@ -116,7 +127,9 @@ class TransactionModelTest {
     /** Opens and restores the store, which must have kept at least {@code kept} records. */
     private void start(int kept) {
         transactional = random.nextInt(5) > 0;
-        task = new TestTask(directory, transactional ? TRANSACTIONAL : EXACTLY_ONCE).withChangelog("store");
+        Map<String, Object> settings = new HashMap<>(transactional ? TRANSACTIONAL : EXACTLY_ONCE);
+        settings.put(StaveConfigSetter.CONFIG, NoMerges.class);
+        task = new TestTask(directory, settings).withChangelog("store");
         int from = Objects.requireNonNullElse(task.open(store).committedOffset(CHANGELOG), -1L)
                         .intValue()
                 + 1;
@@ -150,9 +163,9 @@ class TransactionModelTest {
         long before = task.metric("stave-disk-bytes");
         commit();
         long after = task.metric("stave-disk-bytes");
-        directory = task.killedCopy(root.resolve("step-" + step));
+        directory = task.powerCutCopy(root.resolve("step-" + step), store, random.nextLong(after - before + 1));
         stop();
-        TestTask.truncateLog(directory, random.nextLong(before, after + 1));
+
         start(kept);
     }
 
