@@ -10,10 +10,10 @@ import io.stave.engine.common.IndexMemory;
 import io.stave.engine.common.IndexSettings;
 import io.stave.engine.common.NanoClock;
 import io.stave.engine.common.Scheduler;
+import io.stave.engine.common.WarmUpQueue;
 import io.stave.engine.common.WarmUpSettings;
 import io.stave.engine.lock.Platform;
 import java.time.Duration;
-import java.util.concurrent.Semaphore;
 
 /**
  * What a run draws once. Small limits make their edges reachable with few keys.
@@ -149,7 +149,7 @@ record Configuration(
                         volumeBytes == LARGE_VOLUME && keys < 1000 && dice.oneIn(3)
                                 ? dice.of(600, 5000)
                                 : Stave.MAX_VALUE_LENGTH)
-                .withWarmUp(new WarmUpSettings(dice.of(0, 2, 20), 1 << 10, this::spareMemory, new Semaphore(1)));
+                .withWarmUp(new WarmUpSettings(dice.of(0, 2, 20), 1 << 10, this::spareMemory, new WarmUpQueue()));
     }
 
     /** A machine with few processors has little memory too, and Windows does not report it. */

@@ -2,7 +2,6 @@ package io.stave.engine.common;
 
 import io.stave.engine.io.SpareMemory;
 import java.nio.file.Path;
-import java.util.concurrent.Semaphore;
 import java.util.function.LongSupplier;
 
 /**
@@ -11,13 +10,13 @@ import java.util.function.LongSupplier;
  * @param misses the number of reads that must have waited for the disk before each round
  * @param pieceBytes how much is checked and read at a time
  * @param spareMemory see {@link SpareMemory}
- * @param turn shared by the stores of a process, so that one is warmed at a time
+ * @param queue shared by the stores of a process
  */
-public record WarmUpSettings(int misses, int pieceBytes, LongSupplier spareMemory, Semaphore turn) {
+public record WarmUpSettings(int misses, int pieceBytes, LongSupplier spareMemory, WarmUpQueue queue) {
 
     public static final WarmUpSettings DEFAULT =
-            new WarmUpSettings(1000, 1 << 20, new SpareMemory(Path.of("/")), new Semaphore(1));
+            new WarmUpSettings(1000, 1 << 20, new SpareMemory(Path.of("/")), new WarmUpQueue());
 
     public static final WarmUpSettings OFF =
-            new WarmUpSettings(0, DEFAULT.pieceBytes, DEFAULT.spareMemory, DEFAULT.turn);
+            new WarmUpSettings(0, DEFAULT.pieceBytes, DEFAULT.spareMemory, DEFAULT.queue);
 }

@@ -107,7 +107,7 @@ final class DeferredReads implements NonBlockingReads {
     private <R> @Nullable R readAndExit(ColdRecord record, byte[] key, long now, Decoder<R> decoder, int slot) {
         try {
             Object jfrEvent = events.beginOperation();
-            path.warmer.missed(record.mapping);
+            path.warmUp.missed(record.mapping);
             byte[] fetched = cold.fetch(record.mapping, record.at.offset, record.at.length);
             events.ended(jfrEvent, "read");
             decoder.beforeCopy();
@@ -140,9 +140,7 @@ final class DeferredReads implements NonBlockingReads {
 
     private void load(List<byte[]> keys) {
         List<ColdRecord> records = coldRecords(keys);
-        if (!records.isEmpty()) {
-            path.warmer.missed(records.get(0).mapping);
-        }
+        path.warmUp.missed(records, ColdRecord::mapping);
         // File reads need no epoch.
         ParallelReads.run(records.size(), i -> {
             ColdRecord record = records.get(i);

@@ -450,7 +450,7 @@ public final class PointReads {
         if (!cold.isCold(mapping, offset, length)) {
             return null;
         }
-        path.warmer.missed(mapping);
+        path.warmUp.missed(mapping);
         return cold.fetch(mapping, offset, length);
     }
 }

@@ -129,9 +129,7 @@ public final class ReadAhead {
         } finally {
             epoch.exit(slot);
         }
-        if (!extents.isEmpty()) {
-            path.warmer.missed(extents.get(0).mapping());
-        }
+        path.warmUp.missed(extents, Extent::mapping);
         // File reads need no epoch, so a slow disk delays neither reclamation nor a close.
         ParallelReads.run(extents.size(), i -> extents.get(i).fetch(cold));
         return byKey;

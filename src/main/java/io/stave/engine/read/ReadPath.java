@@ -40,7 +40,7 @@ public final class ReadPath {
     private final PointReads points;
     private final ReadAhead ahead;
     private final NonBlockingReads deferred;
-    final CacheWarmer warmer;
+    final WarmUpTrigger warmUp;
     private volatile View view;
     private volatile boolean closed;
 
@@ -87,7 +87,7 @@ public final class ReadPath {
         this.directory = store.directory();
         this.epoch = store.epoch();
         this.view = new View(null, store.keydir(), store.segments(), Drops.NONE);
-        this.warmer = new CacheWarmer(this, epoch, counters, settings, keydirLoaded);
+        this.warmUp = new WarmUpTrigger(this, epoch, counters, settings, keydirLoaded);
         this.points = new PointReads(this, store, cold, counters);
         this.ahead = new ReadAhead(this, epoch, cold);
         this.deferred = new DeferredReads(this, store, counters);

@@ -19,19 +19,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Starts a {@link WarmUp} when reads keep missing the page cache. A disk reads a segment in order many times as fast as
- * record by record.
+ * Starts a {@link WarmUpRound} when reads keep missing the page cache. A disk reads a segment in order many times as
+ * fast as record by record.
  *
- * <p>Readers collect a sample of misses, and the one that completes it starts a round on another thread. If that is not
- * possible yet, the next sample tries again, so there is no timer and no queue. A round is a reader like any other, so
- * a close ends it and need not wait for it.
+ * <p>Readers collect a sample of misses, and the one that completes it queues a round. That waits for the keydir, whose
+ * load needs the disk more. A round is a reader like any other, so a close ends it and need not wait for it.
  *
  * <p>Thread-safe and lock-free. A race can only lose a miss.
  */
-final class CacheWarmer {
+final class WarmUpTrigger {
 
     /** The pause after a round that found no memory or nothing to read, which is every round of a large store. */
     static final long RETRY_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -50,7 +50,7 @@ final class CacheWarmer {
     /** The ids of the segments that have been read. Some kernels evict idle pages, which is no reason to read again. */
     private final Set<Long> warmed = new HashSet<>();
 
-    CacheWarmer(
+    WarmUpTrigger(
             ReadPath path,
             ReaderEpoch epoch,
             Counters counters,
@@ -64,7 +64,14 @@ final class CacheWarmer {
         this.sampleSize = settings.warmUp().misses();
     }
 
-    /** Reports a wait for the disk. Reads that overlap count once. */
+    /** Reports {@link ParallelReads}, of which as many as can overlap count as one wait. */
+    <T> void missed(List<T> reads, Function<T, Mapping> source) {
+        for (int i = 0; i < reads.size(); i += ParallelReads.MAX_HELPERS) {
+            missed(source.apply(reads.get(i)));
+        }
+    }
+
+    /** Reports a wait for the disk. */
     void missed(Mapping mapping) {
         if (!missedRecently.get()) {
             missedRecently.set(true);
@@ -72,45 +79,45 @@ final class CacheWarmer {
         if (sampled.get() < sampleSize && settings.clock().nanos() >= notBefore) {
             sample.add(mapping);
             if (sampled.incrementAndGet() == sampleSize) {
-                tryStart();
+                enqueue();
             }
         }
     }
 
-    private void tryStart() {
-        boolean hasTurn = false;
-        boolean started = false;
+    private void enqueue() {
+        boolean queued = false;
         try {
             StackGuard.ensureRoom();
-            hasTurn = keydirLoaded.getAsBoolean() && settings.warmUp().turn().tryAcquire();
-            started = hasTurn && settings.scheduler().tryRun("stave-warm", this::run);
+            queued = settings.warmUp().queue().add(this::tryRun, settings.scheduler());
         } finally {
-            if (!started) {
-                reset(hasTurn);
+            if (!queued) {
+                sampleAgainAfter(0);
             }
         }
     }
 
-    private void run() {
+    private boolean tryRun() {
         boolean succeeded = false;
         try {
+            path.ensureOpen();
+            if (!keydirLoaded.getAsBoolean()) {
+                return false;
+            }
             List<Segment> missed = mostMissedFirst();
             succeeded = !missed.isEmpty()
-                    && new WarmUp(path, epoch, settings, counters.warmUpBytes, missedRecently).read(missed, warmed);
+                    && new WarmUpRound(path, epoch, settings, counters.warmUpBytes, missedRecently)
+                            .read(missed, warmed);
         } catch (StoreClosedException | OutOfMemoryError e) {
             // Nothing depends on a warm-up.
-        } finally {
-            notBefore = settings.clock().nanos() + (succeeded ? 0 : RETRY_NANOS);
-            reset(true);
         }
+        sampleAgainAfter(succeeded ? 0 : RETRY_NANOS);
+        return true;
     }
 
-    private void reset(boolean hasTurn) {
+    private void sampleAgainAfter(long nanos) {
+        notBefore = settings.clock().nanos() + nanos;
         sample.clear();
         sampled.set(0);
-        if (hasTurn) {
-            settings.warmUp().turn().release();
-        }
     }
 
     /** Returns the sampled segments that have not been read yet, by misses per byte. */

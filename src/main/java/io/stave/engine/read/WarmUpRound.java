@@ -11,10 +11,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * One round of a {@link CacheWarmer}: reads segments into the page cache, piece by piece, for as long as the uncached
- * rest of the whole store fits into half of the spare memory. Not thread-safe.
+ * Reads segments into the page cache, piece by piece, for as long as the uncached rest of the whole store fits into
+ * half of the spare memory. Not thread-safe.
  */
-final class WarmUp {
+final class WarmUpRound {
 
     /** Other processes take memory too, not least by their own warm-ups. */
     static final int PIECES_PER_MEMORY_CHECK = 8;
@@ -30,7 +30,7 @@ final class WarmUp {
     private long uncached;
     private long pieces;
 
-    WarmUp(
+    WarmUpRound(
             ReadPath path,
             ReaderEpoch epoch,
             EngineSettings settings,

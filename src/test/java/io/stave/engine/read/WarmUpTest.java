@@ -11,6 +11,7 @@ import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.IndexSettings;
 import io.stave.engine.common.Scheduler;
+import io.stave.engine.common.WarmUpQueue;
 import io.stave.engine.common.WarmUpSettings;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.RealDirectory;
@@ -25,7 +26,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Semaphore;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A store of four segments, all of whose pages are reported as cold. Rounds run on the thread that starts them. */
 @DisabledOnOs(OS.WINDOWS)
-class CacheWarmerTest {
+class WarmUpTest {
 
     private static final int MISSES = 10;
     private static final int PIECE = 4096;
@@ -49,7 +49,7 @@ class CacheWarmerTest {
     Path path;
 
     private final TestNanoClock clock = new TestNanoClock();
-    private final Semaphore turn = new Semaphore(1);
+    private final WarmUpQueue queue = new WarmUpQueue();
 
     /** The file of each whole piece that was read. */
     private final List<String> pieces = new CopyOnWriteArrayList<>();
@@ -76,7 +76,7 @@ class CacheWarmerTest {
         directory = new GateDirectory(RealDirectory.open(path));
         directory.resident(false);
         directory.rule((operation, name, position, length) -> {
-            if (operation == FileOp.READ && length == PIECE && turn.availablePermits() == 0) {
+            if (operation == FileOp.READ && length == PIECE && queue.isRunning()) {
                 pieces.add(name);
                 duringPiece.run();
             }
@@ -86,7 +86,7 @@ class CacheWarmerTest {
 
     private EngineSettings settings(Scheduler scheduler) {
         return new EngineSettings(scheduler, Long.MAX_VALUE, clock, IndexSettings.DEFAULT)
-                .withWarmUp(new WarmUpSettings(MISSES, PIECE, () -> spare, turn));
+                .withWarmUp(new WarmUpSettings(MISSES, PIECE, () -> spare, queue));
     }
 
     private void open(Options options, Scheduler scheduler) throws IOException {
@@ -136,7 +136,7 @@ class CacheWarmerTest {
         spare += 2;
         miss(1, MISSES);
         assertEquals(List.of(), pieces);
-        clock.now += CacheWarmer.RETRY_NANOS;
+        clock.now += WarmUpTrigger.RETRY_NANOS;
         miss(1, MISSES);
         assertEquals(length(1), warmedBytes());
     }
@@ -145,7 +145,7 @@ class CacheWarmerTest {
     void roundEndsWhenAnotherProcessTakesTheMemory() {
         duringPiece = () -> spare = length(1);
         miss(1, MISSES);
-        assertEquals(WarmUp.PIECES_PER_MEMORY_CHECK - 1, pieces.size());
+        assertEquals(WarmUpRound.PIECES_PER_MEMORY_CHECK - 1, pieces.size());
     }
 
     @Test
@@ -156,14 +156,26 @@ class CacheWarmerTest {
     }
 
     @Test
-    void storesOfAProcessTakeTurns() {
-        turn.acquireUninterruptibly();
-        miss(1, MISSES);
-        assertEquals(0, warmedBytes());
-        turn.release();
-        miss(1, MISSES);
+    void roundWaitsForThatOfAnotherStore() {
+        queue.add(
+                () -> {
+                    miss(1, MISSES);
+                    assertEquals(0, warmedBytes());
+                    return true;
+                },
+                Scheduler.INLINE);
         assertEquals(length(1), warmedBytes());
-        assertEquals(1, turn.availablePermits());
+    }
+
+    @Test
+    void storeThatIsNotReadyLetsOthersGoFirst() {
+        queue.add(
+                () -> {
+                    miss(1, MISSES);
+                    return warmedBytes() > 0;
+                },
+                Scheduler.INLINE);
+        assertEquals(length(1), warmedBytes());
     }
 
     @Test
@@ -214,7 +226,7 @@ class CacheWarmerTest {
         } finally {
             disk.open();
         }
-        Background.await(() -> turn.availablePermits() == 1);
+        Background.await(() -> !queue.isRunning());
         assertEquals(1, pieces.size());
     }
 }
