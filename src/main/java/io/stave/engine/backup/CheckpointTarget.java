@@ -115,7 +115,9 @@ final class CheckpointTarget implements Closeable {
     private static void checkIsCheckpointOf(Manifest source, Manifest previous, StoreDirectory directory)
             throws IOException {
         if (previous.origins().isEmpty() || !previous.origins().get(0).equals(source.storeId())) {
-            throw new IllegalArgumentException(directory.path() + " holds another store, or a checkpoint of one");
+            throw new IllegalArgumentException(
+                    directory.path()
+                            + " holds another store, or a checkpoint of one. Choose a new directory; a restored store needs one too");
         }
         if (!directory.exists(StoreFiles.CHECKPOINT)) {
             throw new IllegalArgumentException(
