@@ -1,5 +1,6 @@
 package io.stave.engine.read;
 
+import java.util.Arrays;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.TransferBuffers;
 import java.nio.ByteBuffer;
@@ -204,7 +205,12 @@ final class ColdReads {
         }
     }
 
-    /** Falls back to the mapping, which needs no direct memory. */
+    /** Forgets all misses, which say nothing about a cache that has been warmed since. */
+void reset() {
+Arrays.fill(stripes, null);
+}
+
+/** Falls back to the mapping, which needs no direct memory. */
     private void suspend() {
         int[] stripe = stripe();
         stripe[HISTORY] = 0;

@@ -36,7 +36,7 @@ public final class ReadPath {
 
     private final StoreDirectory directory;
     private final ReaderEpoch epoch;
-    private final ColdReads cold = new ColdReads();
+    final ColdReads cold = new ColdReads();
     private final PointReads points;
     private final ReadAhead ahead;
     private final NonBlockingReads deferred;

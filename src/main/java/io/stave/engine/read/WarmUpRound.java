@@ -93,10 +93,10 @@ final class WarmUpRound {
         return true;
     }
 
-    /** Leaves the disk to gets for a third of the time, if they need it. */
+    /** Leaves the disk to gets for a fifth of the time, if they need it. */
     private void yieldToGets(long readNanos) {
         if (missedRecently.getAndSet(false)) {
-            settings.clock().sleep(Math.min(readNanos / 2, MAX_PAUSE_NANOS));
+            settings.clock().sleep(Math.min(readNanos / 4, MAX_PAUSE_NANOS));
         }
     }
 

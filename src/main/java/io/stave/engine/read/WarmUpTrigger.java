@@ -110,7 +110,10 @@ final class WarmUpTrigger {
         } catch (StoreClosedException | OutOfMemoryError e) {
             // Nothing depends on a warm-up.
         }
-        sampleAgainAfter(succeeded ? 0 : RETRY_NANOS);
+        if (succeeded) {
+path.cold.reset();
+}
+sampleAgainAfter(succeeded ? 0 : RETRY_NANOS);
         return true;
     }
 

@@ -187,7 +187,7 @@ class WarmUpTest {
             }
         };
         miss(1, MISSES);
-        assertEquals(3 * 500, clock.slept);
+        assertEquals(3 * 250, clock.slept);
     }
 
     @Test
