@@ -64,7 +64,12 @@ public final class WritePath {
                 listener,
                 hints::supersede);
         this.controller = new MergeController(
-                storage.segments, storage.sizing, options.mergePolicy(), storage.settings.clock(), storage::calls);
+                storage.segments,
+                storage.sizing,
+                options.mergePolicy(),
+                storage.settings.clock(),
+                storage::calls,
+                storage.counters.indexGrowth::get);
         GroupCommit groupCommit = new GroupCommit(
                 storage, log, keydirUpdater, periodicSync, controller, changeSignal, garbage, this::removeBlob);
         this.queue = new WriteQueue(

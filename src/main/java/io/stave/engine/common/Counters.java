@@ -22,6 +22,10 @@ public final class Counters {
     public final AtomicLong mergeBytesWritten = new AtomicLong();
 
     public final AtomicLong warmUpBytes = new AtomicLong();
+
+    /** The fills of a range index that is still growing toward its full size. */
+    public final AtomicLong indexGrowth = new AtomicLong();
+
     public final TransactionCounters transactions = new TransactionCounters();
 
     /** Counts a published group. Write leader only. */

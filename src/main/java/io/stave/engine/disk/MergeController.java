@@ -38,6 +38,9 @@ public final class MergeController {
     /** The share of the time that a merge works at the low mark. A store that is not in use is not paced. */
     static final double MIN_PACE = 1.0 / 8;
 
+    /** The pace while the range index grows. Scans are many times slower until then, and garbage can wait that long. */
+    static final double YIELDING_PACE = 1.0 / 256;
+
     /** The longest wait of one group of writes. */
     static final long MAX_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
@@ -79,6 +82,7 @@ public final class MergeController {
     private final MergePolicy policy;
     private final NanoClock clock;
     private final LongSupplier calls;
+    private final LongSupplier indexGrowth;
     private final double nanosPerMergedByte;
 
     private volatile boolean progressExpected;
@@ -106,14 +110,20 @@ public final class MergeController {
     /** When the bytes that merges have moved are paid for under the policy's rate. Running round only. */
     private long rateDue;
 
-    /** {@code calls} changes with every read and write. */
+    /** {@code calls} changes with every read and write, and {@code indexGrowth} while the range index grows. */
     public MergeController(
-            LiveSegments segments, SegmentSizing sizing, MergePolicy policy, NanoClock clock, LongSupplier calls) {
+            LiveSegments segments,
+            SegmentSizing sizing,
+            MergePolicy policy,
+            NanoClock clock,
+            LongSupplier calls,
+            LongSupplier indexGrowth) {
         this.segments = segments;
         this.sizing = sizing;
         this.policy = policy;
         this.clock = clock;
         this.calls = calls;
+        this.indexGrowth = indexGrowth;
         this.nanosPerMergedByte = policy.bytesPerSecond() == MergePolicy.NO_LIMIT ? 0 : 1e9 / policy.bytesPerSecond();
         this.rateDue = clock.nanos();
         this.syncedAt = rateDue - RECENT_NANOS;
@@ -141,6 +151,25 @@ public final class MergeController {
      * @param kept everything that is not known to be garbage
      */
     private record Level(long total, long garbage, long kept, long dueTombstones, GarbageMarks marks) {}
+
+    /** Watches a number for changes. */
+    private static final class Activity {
+        private long seen;
+        private long changedAt;
+
+        Activity(long value, long now) {
+            seen = value;
+            changedAt = now - RECENT_NANOS;
+        }
+
+        boolean isRecent(long value, long now) {
+            if (value != seen) {
+                seen = value;
+                changedAt = now;
+            }
+            return now - changedAt < RECENT_NANOS;
+        }
+    }
 
     private Level level() {
         List<Segment> listed = segments.list();
@@ -288,8 +317,9 @@ public final class MergeController {
         private volatile double progress;
 
         private long workingSince = clock.nanos();
-        private long seenCalls = calls.getAsLong();
-        private long lastCallAt = workingSince - RECENT_NANOS;
+        private final Activity use = new Activity(calls.getAsLong(), workingSince);
+        private final Activity appends = new Activity(atStart.total, workingSince);
+        private final Activity fills = new Activity(indexGrowth.getAsLong(), workingSince);
 
         private Round(List<Segment> inputs, Priority priority, BooleanSupplier awaited) {
             this.priority = priority;
@@ -352,19 +382,20 @@ public final class MergeController {
 
         /** The share of the time that the round should work. */
         private double pace(long now) {
-            long count = calls.getAsLong();
-            if (count != seenCalls) {
-                seenCalls = count;
-                lastCallAt = now;
-            }
+            boolean inUse = use.isRecent(calls.getAsLong(), now);
             boolean writersWait = throttling && now - throttledAt < RECENT_NANOS;
-            if (priority == Priority.URGENT || writersWait || now - lastCallAt >= RECENT_NANOS) {
+            if (priority == Priority.URGENT || writersWait || !inUse) {
                 return 1;
             }
             if (priority == Priority.CONVERSION) {
                 return hasDurableWriters() ? 0.5 : 1;
             }
             Level level = level();
+            // Writers need the distance between the upper marks to stay unthrottled.
+            long yieldsBelow = appends.isRecent(level.total, now) ? level.marks.full() : level.marks.high();
+            if (fills.isRecent(indexGrowth.getAsLong(), now) && level.garbage < yieldsBelow) {
+                return YIELDING_PACE;
+            }
             // Expired values are swept only between rounds, so any growth since this one began may be garbage too.
             long growth = Math.max(0, level.kept - atStart.kept);
             boolean aheadOfWriters = atStart.garbage - level.garbage - growth > gain * progress / 2;

@@ -1,9 +1,9 @@
 package io.stave.engine.read;
 
-import java.util.Arrays;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.TransferBuffers;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -206,11 +206,11 @@ final class ColdReads {
     }
 
     /** Forgets all misses, which say nothing about a cache that has been warmed since. */
-void reset() {
-Arrays.fill(stripes, null);
-}
+    void reset() {
+        Arrays.fill(stripes, null);
+    }
 
-/** Falls back to the mapping, which needs no direct memory. */
+    /** Falls back to the mapping, which needs no direct memory. */
     private void suspend() {
         int[] stripe = stripe();
         stripe[HISTORY] = 0;

@@ -111,9 +111,9 @@ final class WarmUpTrigger {
             // Nothing depends on a warm-up.
         }
         if (succeeded) {
-path.cold.reset();
-}
-sampleAgainAfter(succeeded ? 0 : RETRY_NANOS);
+            path.cold.reset();
+        }
+        sampleAgainAfter(succeeded ? 0 : RETRY_NANOS);
         return true;
     }
 

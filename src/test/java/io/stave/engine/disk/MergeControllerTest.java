@@ -17,6 +17,7 @@ import io.stave.engine.segments.TestSegments;
 import io.stave.engine.support.LogFile;
 import io.stave.engine.support.TestNanoClock;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -38,6 +39,8 @@ class MergeControllerTest {
     private boolean inUse = true;
     private boolean awaited;
     private long calls;
+    private boolean indexGrows;
+    private long fills;
     private MergeController controller = controller(MergePolicy.automatic());
 
     private MergeController controller(MergePolicy policy) {
@@ -54,7 +57,8 @@ class MergeControllerTest {
             }
         };
         SegmentSizing sizing = new SegmentSizing(segments, policy, 256 * MIB, VOLUME);
-        MergeController created = new MergeController(segments, sizing, policy, clock, () -> inUse ? ++calls : calls);
+        MergeController created = new MergeController(
+                segments, sizing, policy, clock, () -> inUse ? ++calls : calls, () -> indexGrows ? ++fills : fills);
         created.freeSpace(VOLUME, VOLUME);
         created.expectProgress(true);
         return created;
@@ -105,6 +109,25 @@ class MergeControllerTest {
         assertFalse(controller.throttling());
         assertEquals(0, controller.lastWaitNanos());
         assertEquals(time.slept, controller.totalWaitNanos());
+    }
+
+    @Test
+    void mergeYieldsToAGrowingRangeIndexBelowTheHighMark() {
+        indexGrows = true;
+        garbage(0.395);
+        assertEquals(MergeController.YIELDING_PACE, pace(Priority.BACKGROUND), 1e-4);
+        assertEquals(1, pace(Priority.URGENT));
+        garbage(0.405);
+        assertEquals(1, pace(Priority.BACKGROUND));
+    }
+
+    @Test
+    void appendEndsTheYieldAboveTheFullMark() {
+        indexGrows = true;
+        garbage(0.395);
+        List<Segment> appended = new ArrayList<>(List.of(sealed(2, 4096)));
+        whileSleeping = () -> segments.add(appended.remove(0));
+        assertEquals(2.0 / 12, pace(Priority.BACKGROUND), 0.01);
     }
 
     @Test

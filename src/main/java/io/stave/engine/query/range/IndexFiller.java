@@ -9,6 +9,7 @@ import io.stave.internal.Bounds;
 import java.io.IOException;
 import java.util.Queue;
 import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,10 +31,12 @@ public final class IndexFiller {
     private final RangeIndex index;
     private final FillPacer pacer;
     private final Worker worker;
+    private final AtomicLong growth;
     private final Queue<Miss> queued = new ArrayBlockingQueue<>(MAX_QUEUED);
 
     public IndexFiller(Storage store, RangeIndex index) {
         this.index = index;
+        this.growth = store.counters.indexGrowth;
         this.pacer = index.pacer();
         this.worker = store.worker("stave-index", this::fillNext);
     }
@@ -66,7 +69,11 @@ public final class IndexFiller {
         } catch (IOException | StaveException | OutOfMemoryError e) {
             // Scans meet the failure themselves, if it concerns them.
         }
-        pacer.filled(start, evicts, bulk && index.bytes() > before);
+        boolean grew = index.bytes() > before;
+        pacer.filled(start, evicts, bulk && grew);
+        if (grew && (bulk || pacer.isStarting())) {
+            growth.incrementAndGet();
+        }
         return 0;
     }
 

@@ -83,6 +83,11 @@ public final class FillPacer {
         return count >= bulkMisses && bytes == peakBytes;
     }
 
+    /** Whether too few scans have missed for a bulk fill. */
+    public boolean isStarting() {
+        return misses.get() < bulkMisses;
+    }
+
     /** Charges for a fill that began at {@code start}. */
     public void filled(long start, boolean evicted, boolean bulk) {
         long nanos = (now() - start) / (bulk ? BULK_DIVISOR : 1);
