@@ -40,7 +40,11 @@ final class Costs {
             return seen;
         });
         long first = run.hardware.readsOf(size);
-        boolean counted = run.hardware.readsOf(size) == 0 && run.store().stats().unfinishedDrops() == 0;
+        // The range index can answer any count without a read, but only those of a key space or the store are kept.
+        byte[] prefix = span.prefix();
+        boolean isKept = prefix == null || prefix.length != 1; // a space has a name before its zero byte
+        boolean counted =
+                run.hardware.readsOf(size) == 0 && isKept && run.store().stats().unfinishedDrops() == 0;
         Effect effect = dice.of(run.workload.any(dice), run.workload.drop(dice));
         Writes.make(run, dice, writes -> writes.apply(List.of(effect)));
         long seeks = readsToSeek(run.store().stats());

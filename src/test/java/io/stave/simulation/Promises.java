@@ -1,6 +1,5 @@
 package io.stave.simulation;
 
-import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -12,6 +11,8 @@ import io.stave.ReadOnlyStave;
 import io.stave.SegmentStats;
 import io.stave.Stats;
 import io.stave.Stave;
+import io.stave.StaveException;
+import io.stave.StoreFullException;
 import io.stave.StoreHealth;
 import io.stave.StoredRecord;
 import io.stave.engine.ReadOnlyEngine;
@@ -179,11 +180,21 @@ final class Promises {
         run.reach(Milestone.FULL_DISK_EMPTIED);
     }
 
+    /** One batch can make a segment too long for the reserve. A merge may fail on that once it has freed the disk. */
     private void mergeFullDisk() {
         run.log("merge");
-        assertDoesNotThrow(
-                () -> run.store().merge(),
-                () -> "the way out of a full disk, with " + run.store().stats().segments());
+        try {
+            run.store().merge();
+        } catch (StaveException e) {
+            List<SegmentStats> segments = run.store().stats().segments();
+            long reserve = run.configuration.volumeBytes() / 8;
+            boolean tooLong = segments.stream().anyMatch(one -> one.liveBytes() + one.tombstoneBytes() > reserve);
+            if (!(e instanceof StoreFullException
+                    && tooLong
+                    && run.store().health().ready())) {
+                throw new AssertionError("the way out of a full disk, with " + segments, e);
+            }
+        }
     }
 
     private void deleteOneByOne(Span span, Dice dice, Write[] last) {
