@@ -18,9 +18,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * {@code ./bench applications}, {@code first-minute}, {@code replica} and {@code young-data}: typical application
- * workloads on Stave and another store. Each round runs each store in a fresh JVM ({@link ApplicationChild}), and the
- * stores alternate in going first. Prints a Markdown table of medians.
+ * {@code ./bench applications}, {@code first-minute}, {@code replica}, {@code cold} and {@code young-data}: typical
+ * application workloads on Stave and another store. Each round runs each store in a fresh JVM
+ * ({@link ApplicationChild}), and the stores alternate in going first. Prints a Markdown table of medians.
  */
 final class ApplicationBench {
     private static final String HEAP = "512m";
@@ -47,6 +47,13 @@ final class ApplicationBench {
         ApplicationBench bench = create(arguments);
         for (int keys : bench.sizes()) {
             System.out.print(ApplicationTable.replica(keys, bench.compare(Job.REPLICA, Engine.ROCKSDB, keys)));
+        }
+    }
+
+    static void runCold(Arguments arguments) throws Exception {
+        ApplicationBench bench = create(arguments);
+        for (int keys : bench.sizes()) {
+            System.out.print(ApplicationTable.cold(keys, bench.compare(Job.COLD, Engine.ROCKSDB, keys)));
         }
     }
 

@@ -30,8 +30,10 @@ public final class Bench {
             ./bench first-minute [options]    pages of orders after a restart against SQLite, with a chart: 7 minutes
             ./bench replica [options]         log truncation, checkpoints and a drop against RocksDB: 5 minutes
             ./bench young-data [options]      a cache and a truncated log against RocksDB: 7 minutes; needs an idle disk
+            ./bench cold [options]            scans and gets with a cold page cache against RocksDB: 3 minutes; needs Linux
             ./bench accelerators              each accelerator of the engine off and on: two minutes; needs Linux
-            ./bench kafka [RECORDS [NAME]]    the stores of Kafka Streams against its RocksDB: 8 minutes
+            ./bench kafka [RECORDS [NAME]]    the stores of Kafka Streams against its RocksDB: 6 minutes
+            ./bench kafka recovery            their restart after a kill under exactly-once: 3 minutes
             ./bench report [RUN.json [DOCS]]  the pages and charts from saved results, by default the published ones
             parts (options after a part's name apply only to it):
               in-memory      loads, gets, overwrites and durable puts with a million keys: 32 minutes, 5 GB of disk
@@ -70,6 +72,7 @@ public final class Bench {
                 case "applications" -> ApplicationBench.run(Arguments.applications(rest));
                 case "first-minute" -> ApplicationBench.runFirstMinute(Arguments.applications(rest));
                 case "replica" -> ApplicationBench.runReplica(Arguments.applications(rest));
+                case "cold" -> ApplicationBench.runCold(Arguments.applications(rest));
                 case "young-data" -> ApplicationBench.runYoungData(Arguments.applications(rest));
                 case "accelerators" -> AcceleratorBench.main(new String[0]);
                 case "report" -> report(rest);

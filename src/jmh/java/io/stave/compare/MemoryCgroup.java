@@ -72,13 +72,7 @@ final class MemoryCgroup implements AutoCloseable {
     static long evict(Path store) throws IOException, InterruptedException {
         long bytes = 0;
         for (Path file : Directories.files(store)) {
-            Process dd = new ProcessBuilder(
-                            "dd", "of=" + file, "oflag=nocache", "conv=notrunc,fdatasync", "count=0", "status=none")
-                    .inheritIO()
-                    .start();
-            if (dd.waitFor() != 0) {
-                throw new IOException("cannot evict " + file + " from the page cache");
-            }
+            Directories.evict(file);
             bytes += Files.size(file);
         }
         return bytes;

@@ -17,7 +17,8 @@ public final class ApplicationChild {
         FIRST_MINUTE,
         REPLICA,
         CACHE,
-        LOG
+        LOG,
+        COLD
     }
 
     private ApplicationChild() {}
@@ -44,6 +45,7 @@ public final class ApplicationChild {
                         case FIRST_MINUTE -> FirstMinute.run(opener, directory, keys, seconds);
                         case CACHE -> YoungDataWorkloads.cache(engine, directory, keys);
                         case LOG -> YoungDataWorkloads.log(engine, directory, keys);
+                        case COLD -> new ColdWorkloads(engine, directory, keys).run();
                         case REPLICA -> ReplicaWorkloads.run(engine, directory, keys, seconds);
                     };
             Signals.say(Signals.RESULT + Json.write(results.all(), false));

@@ -43,6 +43,24 @@ final class RocksReplica implements Replica {
     }
 
     @Override
+    public int get(long key) throws RocksDBException {
+        return db.get(Replica.key(key)).length;
+    }
+
+    @Override
+    public int scan(long from, int count) throws RocksDBException {
+        try (RocksIterator iterator = db.newIterator()) {
+            int bytes = 0;
+            iterator.seek(Replica.key(from));
+            for (int i = 0; i < count && iterator.isValid(); i++, iterator.next()) {
+                bytes += iterator.value().length;
+            }
+            iterator.status();
+            return bytes;
+        }
+    }
+
+    @Override
     public long first() throws RocksDBException {
         try (RocksIterator iterator = db.newIterator()) {
             iterator.seekToFirst();

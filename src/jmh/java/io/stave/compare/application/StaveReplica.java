@@ -38,6 +38,18 @@ final class StaveReplica implements Replica {
     }
 
     @Override
+    public int get(long key) {
+        return store.get(Replica.key(key)).length;
+    }
+
+    @Override
+    public int scan(long from, int count) {
+        return store.range(Replica.key(from), null).first(count).stream()
+                .mapToInt(entry -> entry.value().length)
+                .sum();
+    }
+
+    @Override
     public long first() {
         return ByteBuffer.wrap(store.range(null, null).first().key()).getLong();
     }
@@ -45,6 +57,11 @@ final class StaveReplica implements Replica {
     @Override
     public void checkpoint(Path target) {
         store.checkpoint(target, CheckpointOptions.defaults().verify(false));
+    }
+
+    @Override
+    public void awaitLoaded() {
+        store.stats();
     }
 
     @Override

@@ -1,11 +1,12 @@
 package io.stave.compare.report;
 
 import io.stave.compare.application.ApplicationMetric;
+import io.stave.compare.application.ColdWorkloads;
 import io.stave.compare.application.Engine;
 import io.stave.compare.application.ReplicaWorkloads;
 import io.stave.compare.application.YoungDataWorkloads;
 
-/** The tables of {@code ./bench applications}, {@code replica} and {@code young-data}. */
+/** The tables of {@code ./bench applications}, {@code replica}, {@code cold} and {@code young-data}. */
 public final class ApplicationTable {
 
     private ApplicationTable() {}
@@ -54,6 +55,14 @@ public final class ApplicationTable {
                 + log.row("Log: bytes written, per byte put", YoungDataWorkloads.WRITTEN, Unit.NUMBER)
                 + log.row("Log: CPU time", YoungDataWorkloads.CPU, Unit.SECONDS)
                 + log.row("Log: elapsed time", YoungDataWorkloads.SECONDS, Unit.SECONDS);
+    }
+
+    /** {@return the comparison of cold reads with RocksDB} */
+    public static String cold(int keys, Rounds rounds) {
+        return rounds.heading(Text.count(keys) + " keys, loaded in order")
+                + rounds.row("Scan of 100 entries, per entry", ColdWorkloads.LOADED_SCANS, Unit.RATE)
+                + rounds.row("The same with 10% overwritten", ColdWorkloads.OVERWRITTEN_SCANS, Unit.RATE)
+                + rounds.row("Open, and " + Text.count(keys / 2) + " random gets", ColdWorkloads.GETS, Unit.SECONDS);
     }
 
     private static Unit unit(ApplicationMetric metric) {

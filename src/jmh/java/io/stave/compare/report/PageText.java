@@ -167,7 +167,7 @@ final class PageText {
         return "## Where other stores win\n\n"
                 + paragraph(text + "The tables also show smaller differences, cold JVMs and disk use in bold. In the"
                         + " separate measurements, RocksDB compresses better and opens sooner after a clean close."
-                        + " SQLite wins the rows of the next table that are in bold.");
+                        + " SQLite and RocksDB win the bold rows of the next tables, such as checkpoints and drops.");
     }
 
     static String limits() {
@@ -196,11 +196,13 @@ final class PageText {
                 ./bench applications         # print the table of applications
                 ./bench first-minute         # print the table of the first minute, and draw its chart
                 ./bench replica              # print the table of truncations, checkpoints and drops
+                ./bench young-data           # print the table of caches and truncated logs
+                ./bench cold                 # print the table of the cold page cache
                 ./bench report               # write the pages again from performance/results.json
                 ./bench                      # list the other commands, for more stores, workloads and sizes
                 ```
 
-                `run`, `quick`, `publish` and `changes` need Linux, because they read memory use and disk traffic from `/proc`.
+                `run`, `quick`, `publish`, `changes`, `young-data` and `cold` need Linux, for its counters and its page cache.
                 """;
     }
 

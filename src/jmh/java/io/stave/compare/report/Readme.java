@@ -17,14 +17,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
- * Writes the README's figures: its section on performance, and the rows of its headline table that link to the summary
- * page. A figure that has no result is left out, so none can be stale.
+ * Writes the rows of the README's headline table that link to the summary page. A figure that has no result is left
+ * out, so none can be stale.
  */
 final class Readme {
-    private static final Pattern SECTION = Pattern.compile("(?ms)(?<=^## Performance\n\n).*?(?=^## )");
     private static final Pattern TABLE =
             Pattern.compile("(?m)^\\|.*\\| Conditions \\| Stave \\| Compared with \\|\n.*\n(\\|.*"
                     + Pattern.quote(Report.PAGE) + ".*\n)*");
@@ -47,11 +45,10 @@ final class Readme {
     }
 
     /** Does nothing if there is no README next to the documentation directory. */
-    void update(boolean hasChart) throws IOException {
+    void update() throws IOException {
         if (Files.exists(file)) {
             String text = TABLE.matcher(Files.readString(file)).replaceFirst(Matcher.quoteReplacement(table()));
-            String section = (hasChart ? PageText.image(links + Report.CHART) : "") + paragraph();
-            Files.writeString(file, SECTION.matcher(text).replaceFirst(Matcher.quoteReplacement(section)));
+            Files.writeString(file, text);
         }
     }
 
@@ -102,39 +99,6 @@ final class Readme {
 
     private static String rate(double perSecond) {
         return String.format(Locale.ROOT, "%,.0f", BigDecimal.valueOf(perSecond).round(new MathContext(3)));
-    }
-
-    private String paragraph() {
-        Metric scan = Metric.named("scans", Phase.LONG_SCAN.figure(Results.RATE));
-        List<String> clauses = Stream.of(
-                        clause(
-                                Topic.IN_MEMORY,
-                                Metric.named("overwrite", Results.RATE),
-                                "unsynced overwrites in memory"),
-                        clause(Topic.SCANS, scan, "scans of 100 small entries in memory"),
-                        clause(
-                                Topic.BEYOND_MEMORY,
-                                Metric.beyondMemory(Phase.LONG_SCAN),
-                                "scans with more data than memory"))
-                .flatMap(Optional::stream)
-                .toList();
-        return Text.paragraph(
-                (clauses.isEmpty() ? "" : "Compared with tuned RocksDB, " + Text.enumerate(clauses) + ". ")
-                        + "[PERFORMANCE.md](" + links + Report.PAGE
-                        + ") has the conditions, latencies, disk use, and the workloads in which other stores win.");
-    }
-
-    private Optional<String> clause(Topic topic, Metric metric, String subject) {
-        return comparison(topic)
-                .flatMap(one -> one.advantage(metric, PageText.ROCKSDB))
-                .map(ratio -> subject + " are " + speed(ratio));
-    }
-
-    private static String speed(double ratio) {
-        double factor = Math.max(ratio, 1 / ratio);
-        return factor < Comparison.CLEARLY
-                ? "about as fast"
-                : String.format(Locale.ROOT, "%.1f times %s", factor, ratio > 1 ? "faster" : "slower");
     }
 
     private Optional<Comparison> comparison(Topic topic) {

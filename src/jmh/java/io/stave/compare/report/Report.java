@@ -88,7 +88,7 @@ public final class Report {
         if (!chart.isEmpty()) {
             Files.writeString(docs.resolve(CHART), chart);
         }
-        new Readme(featured, applications, docs).update(!chart.isEmpty());
+        new Readme(featured, applications, docs).update();
     }
 
     /** Returns the page's section with the tables that the benchmarks of applications print, which is kept as it is. */

@@ -56,4 +56,15 @@ public final class Directories {
             System.err.println("left behind: " + directory);
         }
     }
+
+    /** Evicts a file from the page cache. Linux only. */
+    public static void evict(Path file) throws IOException, InterruptedException {
+        Process dd = new ProcessBuilder(
+                        "dd", "of=" + file, "oflag=nocache", "conv=notrunc,fdatasync", "count=0", "status=none")
+                .inheritIO()
+                .start();
+        if (dd.waitFor() != 0) {
+            throw new IOException("cannot evict " + file + " from the page cache");
+        }
+    }
 }

@@ -118,10 +118,6 @@ class ReportTest {
                 | [Gets](docs/PERFORMANCE.md#in-memory) | stale | 1 | 2 |
                 | [Restart](docs/performance/RESTART.md) | kept | 1 | 2 |
 
-                ## Performance
-
-                stale
-
                 ## B
                 """);
         Files.writeString(Files.createDirectories(root.resolve("docs")).resolve(Report.PAGE), """
@@ -133,16 +129,12 @@ class ReportTest {
                 ## Limits
                 """);
         page(
-                List.of(
-                        measured("durable-64", "stave", 436_499),
-                        measured("durable-64", "rocksdb-tuned", 99.96),
-                        measured("overwrite", "stave", 100),
-                        measured("overwrite", "rocksdb-tuned", 450)),
+                List.of(measured("durable-64", "stave", 436_499), measured("durable-64", "rocksdb-tuned", 99.96)),
                 "PROCESS_CRASH");
         String text = Files.readString(readme);
         assertTrue(text.contains("1,024-byte values, each waiting for an fsync | 436,000 | RocksDB, 100 |\n"), text);
         assertTrue(text.contains("of 2 million orders, in memory | 64,500 | SQLite, 145,000 |\n| [Restart]"), text);
-        assertTrue(text.contains("overwrites in memory are 4.5 times slower."), text);
+
         assertTrue(text.endsWith("\n\n## B\n") && !text.contains("stale"), text);
     }
 
