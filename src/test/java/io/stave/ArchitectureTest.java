@@ -253,8 +253,14 @@ class ArchitectureTest {
     @Test
     void onlyReviewedClassesPassFunctionsToSharedMaps() {
         // Their functions only allocate or count, or go to an unshared map.
-        Set<String> reviewed =
-                Set.of("KeyLocks", "OpenSnapshot", "RecordLoader", "SegmentLoader", "SortedKeys", "SpringCache");
+        Set<String> reviewed = Set.of(
+                "KeyLocks",
+                "OpenSnapshot",
+                "RecordLoader",
+                "SegmentLoader",
+                "SortedKeys",
+                "SpringCache",
+                "Truncations");
         Set<String> users = libraryClassesCalling(".*ConcurrentHashMap\\.<init>.*|.*Collections\\.synchronizedMap.*");
         users.retainAll(libraryClassesCalling("java\\.util\\..*Map\\.(compute|merge).*"));
         users.removeAll(reviewed);

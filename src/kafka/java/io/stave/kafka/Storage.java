@@ -314,13 +314,11 @@ final class Storage {
             expire();
         }
         if (!accepted || value == null) {
-
             return keyTime >= time.oldestLive();
         }
         if (keyTime < time.oldestLive()) {
             removeFloor();
         }
-
         KeyShape shape = checkpoint.keyShape.with(key, layout);
         if (shape.minLength() != checkpoint.keyShape.minLength()
                 || shape.lastZero() != checkpoint.keyShape.lastZero()) {

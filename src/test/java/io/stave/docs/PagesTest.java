@@ -66,6 +66,8 @@ class PagesTest {
             "WriteBatchWithIndex",
             "DslStoreFormat",
             "RangeQuery",
+            "KeyQuery",
+            "KafkaStreams",
             "Cacheable",
             "ETag",
             "Bearer",

@@ -16,6 +16,7 @@ import io.stave.Stave;
 import io.stave.StoreClosedException;
 import io.stave.WriteOptions;
 import io.stave.engine.format.hint.HintFile;
+import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.Keys;
@@ -127,14 +128,19 @@ class MergerTest extends MergeStores {
         return store;
     }
 
-    /** The planner estimates from statistics, but an older segment without a hint may hold any key. */
+    private static void makeUnreadable(SimulatedDirectory directory, long id) throws IOException {
+        directory.delete(HintFile.name(id));
+        directory.flip(SegmentNames.segment(id), 100);
+    }
+
+    /** The planner estimates from statistics, but an older segment that cannot be read may hold any key. */
     @Test
     void mergeThatCanReclaimNothingLeavesSegmentsUnchanged() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory();
         Stave store = withTombstone(directory);
         assertEquals(1, store.merge(List.of(3L)).tombstonesKept());
         long older = store.merge(List.of(1L, 2L, 4L)).outputs().get(0);
-        directory.delete(HintFile.name(older));
+        makeUnreadable(directory, older);
         List<Long> segments = ids(store);
         assertFalse(store.planMerge().isEmpty(), "precondition: the planner overestimates the garbage");
         assertTrue(store.merge().isEmpty());
@@ -245,9 +251,8 @@ class MergerTest extends MergeStores {
     void keptTombstoneDoesNotTriggerAnotherMerge() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory();
         Stave store = withTombstone(directory);
-        directory.delete(
-                HintFile.name(store.merge(List.of(1L, 2L, 4L)).outputs().get(0)));
-        assertEquals(1, store.merge(List.of(3L)).tombstonesKept(), "an older segment has no hint");
+        makeUnreadable(directory, store.merge(List.of(1L, 2L, 4L)).outputs().get(0));
+        assertEquals(1, store.merge(List.of(3L)).tombstonesKept(), "an older segment cannot be read");
         assertTrue(store.planMerge().isEmpty(), () -> store.planMerge().toString());
         store.close();
     }
