@@ -1,6 +1,7 @@
 package io.stave.engine.merge;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.stave.DiskRoom.Level;
 import io.stave.StaveException;
 import io.stave.StoreClosedException;
 import io.stave.StoreFullException;
@@ -22,6 +23,7 @@ import io.stave.engine.write.WriteRequest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -62,6 +64,11 @@ public final class Sweeper {
     /** The tombstones of this many blobs share one fsync. */
     private static final int MAX_TOMBSTONES = 256;
 
+    private static final long TOMBSTONE_RETRY_MILLIS = 1000;
+
+    /** How long refused tombstones are retried while the disk reports free space, as it may under a quota. */
+    private static final long TOMBSTONE_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
+
     private final Storage store;
     private final KeydirUpdater keydirUpdater;
     private final WriteQueue queue;
@@ -75,6 +82,9 @@ public final class Sweeper {
 
     @GuardedBy("sweeping")
     private long unsealedPause;
+
+    /** When the disk began to refuse tombstones. Only sweeps access it. */
+    private OptionalLong refusedSince = OptionalLong.empty();
 
     public Sweeper(Storage store, KeydirUpdater keydirUpdater, WriteQueue queue) {
         this.queue = queue;
@@ -198,6 +208,17 @@ public final class Sweeper {
         }
     }
 
+    /** Whether blobs whose tombstones were refused must go without, because nothing else may free the disk. */
+    private boolean mustFreeBlobs() {
+        long since = refusedSince.orElseGet(Platform::nanoTime);
+        refusedSince = OptionalLong.of(since);
+        try {
+            return Platform.nanoTime() - since >= TOMBSTONE_TIMEOUT_NANOS || store.space.pressure() != Level.AMPLE;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
     private record ExpiredBlob(long high, int low, KeyBytes key, Location at, long sequence) {}
 
     /** One pass over the records of a segment. It looks up only the keys that have expired since the previous pass. */
@@ -210,7 +231,7 @@ public final class Sweeper {
         private final List<ExpiredBlob> blobs = new ArrayList<>();
         private long earliest = Segment.NO_EXPIRY;
 
-        /** Whether a key of a blob was present again, so that the next sweep must repeat its batch. */
+        /** Whether a batch of tombstones was not written, so that the next sweep must repeat it. */
         private boolean incomplete;
 
         /** No live record of the segment expires before {@code from}. */
@@ -259,7 +280,6 @@ public final class Sweeper {
             }
         }
 
-        /** If the disk has no room for them, the blobs go without. */
         private void writeTombstones() {
             if (blobs.isEmpty()) {
                 return;
@@ -269,8 +289,14 @@ public final class Sweeper {
             try {
                 long unused = queue.write(request);
                 incomplete |= !request.applied();
+                refusedSince = OptionalLong.empty();
             } catch (StoreFullException e) {
-                blobs.forEach(blob -> keydirUpdater.expire(blob.high, blob.low, blob.key, blob.at, blob.sequence));
+                if (mustFreeBlobs()) {
+                    blobs.forEach(blob -> keydirUpdater.expire(blob.high, blob.low, blob.key, blob.at, blob.sequence));
+                } else {
+                    incomplete = true;
+                    segment.sweepNotBefore(now + TOMBSTONE_RETRY_MILLIS);
+                }
             } finally {
                 blobs.clear();
             }

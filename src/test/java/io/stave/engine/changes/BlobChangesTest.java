@@ -21,7 +21,9 @@ import io.stave.engine.Engine;
 import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.StoreInternals;
 import io.stave.engine.io.ChildJvm;
+import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Fault;
+import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.SimulatedProcess;
 import io.stave.engine.support.Background;
@@ -230,6 +232,39 @@ class BlobChangesTest {
             store.planMerge();
             assertEquals(List.of(), blobFiles());
             assertEquals(before + 1, gate.count(GateDirectory.FileOp.FORCE, GateDirectory::segment));
+        }
+    }
+
+    @Test
+    void expiredBlobWaitsForItsTombstoneIfTheDiskHasRoom() throws IOException {
+        GateDirectory gate = new GateDirectory(disk);
+        try (Stave store = Engine.open(gate, options, true)) {
+            store.put(BLOB, new byte[2000], WriteOptions.defaults().timeToLive(Duration.ofMillis(1)));
+            clock.advance(1);
+            GateDirectory.Rule refusal =
+                    gate.fail(GateDirectory.FileOp.WRITE, GateDirectory::segment, new NoSpaceException("log", "quota"));
+            store.planMerge();
+            assertEquals(1, store.stats().blobs().count());
+
+            gate.remove(refusal);
+            store.planMerge();
+            assertEquals(List.of(), blobFiles());
+        }
+        clock.advance(-1);
+        try (Stave store = Engine.open(disk.afterCrash(CrashState.everything()), options, true)) {
+            assertNull(store.get(BLOB));
+        }
+    }
+
+    @Test
+    void expiredBlobFreesADiskThatHasNoRoomForItsTombstone() throws IOException {
+        try (Stave store = Engine.open(disk, options, true)) {
+            store.put(BLOB, new byte[2000], WriteOptions.defaults().timeToLive(Duration.ofMillis(1)));
+            clock.advance(1);
+            disk.fillDisk();
+            store.planMerge();
+            store.sync();
+            assertEquals(List.of(), blobFiles());
         }
     }
 }
