@@ -83,11 +83,11 @@ public final class ReadPath {
         }
     }
 
-    public ReadPath(ReadContext store, Counters counters, EngineSettings settings, BooleanSupplier keydirLoaded) {
+    public ReadPath(ReadContext store, Counters counters, EngineSettings settings, BooleanSupplier keydirLoading) {
         this.directory = store.directory();
         this.epoch = store.epoch();
         this.view = new View(null, store.keydir(), store.segments(), Drops.NONE);
-        this.warmUp = new WarmUpTrigger(this, epoch, counters, settings, keydirLoaded);
+        this.warmUp = new WarmUpTrigger(this, epoch, counters, settings, keydirLoading);
         this.points = new PointReads(this, store, cold, counters);
         this.ahead = new ReadAhead(this, epoch, cold);
         this.deferred = new DeferredReads(this, store, counters);

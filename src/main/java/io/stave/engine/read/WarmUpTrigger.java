@@ -40,7 +40,7 @@ final class WarmUpTrigger {
     private final ReaderEpoch epoch;
     private final Counters counters;
     private final EngineSettings settings;
-    private final BooleanSupplier keydirLoaded;
+    private final BooleanSupplier keydirLoading;
     private final int sampleSize;
     private final Queue<Mapping> sample = new ConcurrentLinkedQueue<>();
     private final AtomicInteger sampled = new AtomicInteger();
@@ -55,12 +55,12 @@ final class WarmUpTrigger {
             ReaderEpoch epoch,
             Counters counters,
             EngineSettings settings,
-            BooleanSupplier keydirLoaded) {
+            BooleanSupplier keydirLoading) {
         this.path = path;
         this.epoch = epoch;
         this.counters = counters;
         this.settings = settings;
-        this.keydirLoaded = keydirLoaded;
+        this.keydirLoading = keydirLoading;
         this.sampleSize = settings.warmUp().misses();
     }
 
@@ -100,7 +100,7 @@ final class WarmUpTrigger {
         boolean succeeded = false;
         try {
             path.ensureOpen();
-            if (!keydirLoaded.getAsBoolean()) {
+            if (keydirLoading.getAsBoolean()) {
                 return false;
             }
             List<Segment> missed = mostMissedFirst();

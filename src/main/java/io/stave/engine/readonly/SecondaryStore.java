@@ -139,7 +139,7 @@ public final class SecondaryStore {
         this.stats = new StatsReport(counters, firstLoad::report, links::bytes);
         ReadContext reading =
                 new ReadContext(directory, hash, view.keydir(), view.segments(), epoch, clock, events, blobFiles);
-        this.reads = new ReadPath(reading, counters, settings.limitedBy(options), firstLoad::isComplete);
+        this.reads = new ReadPath(reading, counters, settings.limitedBy(options), firstLoad::isRunning);
         reads.publish(null, view.drops());
         this.completeFrom = completeFrom(view);
         this.changes = new StoreChanges.Store(

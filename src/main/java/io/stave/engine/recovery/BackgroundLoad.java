@@ -206,4 +206,9 @@ final class BackgroundLoad {
         }
         Platform.join(running);
     }
+
+    /** Whether it has neither completed nor failed. */
+    boolean isRunning() {
+        return !complete && !cancelled;
+    }
 }

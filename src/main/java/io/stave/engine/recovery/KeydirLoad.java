@@ -290,6 +290,11 @@ public final class KeydirLoad {
         return !unfinished.isEmpty();
     }
 
+    /** Whether the load has neither completed nor failed. */
+    public boolean isRunning() {
+        return background.isRunning();
+    }
+
     /** Whether the keydir is fully loaded. */
     public boolean isComplete() {
         return background.isComplete();

@@ -136,7 +136,7 @@ public final class Storage {
             manifestEditor.beginEpoch(epochId(manifest.generation()), lastSequence);
             BlobFiles blobFiles = new BlobFiles(directory, events, false);
             this.reading = new ReadContext(directory, hash, load.keydir(), segments, epoch, clock, events, blobFiles);
-            this.reads = new ReadPath(reading, counters, settings.limitedBy(options), load::isComplete);
+            this.reads = new ReadPath(reading, counters, settings.limitedBy(options), load::isRunning);
             if (manifestEditor.allowsDrops()) {
                 reads.publish(null, Drops.of(manifest.unfinishedDrops(), manifest.lastSealedSequence()));
                 manifestEditor.retention().dropping(reads.drops().lastSilent());
