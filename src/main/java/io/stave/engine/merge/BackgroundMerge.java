@@ -60,7 +60,7 @@ public final class BackgroundMerge {
     private final Merger merger;
     private final MergeInputs inputs;
     private final MergeController controller;
-    private final ExpiryWait expiryWait;
+    private final DyingSegments dying;
     private final MergePolicy policy;
     private final NanoClock clock;
     private final InstantSource wallClock;
@@ -129,7 +129,7 @@ public final class BackgroundMerge {
         this.merger = merger;
         this.inputs = inputs;
         this.controller = controller;
-        this.expiryWait = new ExpiryWait(store, controller);
+        this.dying = new DyingSegments(store, controller);
         this.policy = store.options.mergePolicy();
         this.clock = store.settings.clock();
         this.wallClock = store.options.clock();
@@ -320,7 +320,7 @@ public final class BackgroundMerge {
         if (plan.isEmpty()) {
             idle = true;
             withoutGain.clear();
-            long recheck = Math.min(untilNextExclusionEnds(), expiryWait.recheckNanos());
+            long recheck = Math.min(untilNextExclusionEnds(), dying.recheckNanos());
             return catchingUp ? Worker.UNTIL_WOKEN : Math.min(recheck, reportConversion());
         }
         round(plan, room.pressure());
@@ -368,7 +368,7 @@ public final class BackgroundMerge {
             TemporaryExclusion refusal = exclusions.get(id);
             return refusal == null || refusal.until - now <= 0 ? null : refusal.reason;
         };
-        MergePlan plan = expiryWait.plan(room.pressure(), waiting -> inputs.forGarbage(policy, room, refused, waiting));
+        MergePlan plan = dying.plan(room.pressure(), waiting -> inputs.forGarbage(policy, room, refused, waiting));
         // No open should wait for a whole store to be compressed or decompressed.
         MergePlan conversion = plan.isEmpty() && !catchingUp ? inputs.forConversion(room, refused) : plan;
         converting = plan.isEmpty() && !conversion.isEmpty();

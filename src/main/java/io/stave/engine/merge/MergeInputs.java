@@ -77,7 +77,7 @@ public final class MergeInputs {
      * Plans a background round that reclaims garbage or combines small segments.
      *
      * @param refused returns why a segment is currently excluded, or null
-     * @param waiting see {@link ExpiryWait}
+     * @param waiting see {@link DyingSegments}
      */
     MergePlan forGarbage(
             MergePolicy policy, MergeRoom room, LongFunction<@Nullable String> refused, Set<Long> waiting) {

@@ -20,11 +20,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps background merges from copying records that are about to expire. A segment that is worth merging waits until
- * little more is live in it than the records that outlast {@link #LIMIT}. It also waits during {@link Truncations}.
- * Nothing is stored, so a restart decides anew. Confined to the merge worker.
+ * Keeps background merges from copying records that are about to expire or be dropped. A segment that is worth merging
+ * waits until little more is live in it than the records that outlast {@link #LIMIT}. It also waits during
+ * {@link Truncations}. Nothing is stored, so a restart decides anew. Confined to the merge worker.
  */
-final class ExpiryWait {
+final class DyingSegments {
 
     /** The longest wait, both by the clock for expiry and by elapsed time. */
     static final Duration LIMIT = Duration.ofHours(6);
@@ -60,7 +60,7 @@ final class ExpiryWait {
         }
     }
 
-    ExpiryWait(Storage store, MergeController controller) {
+    DyingSegments(Storage store, MergeController controller) {
         this.store = store;
         this.controller = controller;
     }

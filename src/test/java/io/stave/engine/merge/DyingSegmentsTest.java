@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Background merges of data that expires, step by step. */
 @ExtendWith(QuietLog.class)
-class ExpiryWaitTest {
+class DyingSegmentsTest {
 
     private static final byte[] VALUE = new byte[200];
     private static final long MINUTE = 60_000;
@@ -175,7 +175,7 @@ class ExpiryWaitTest {
 
     @Test
     void recordsThatOutlastTheLimitAreNotAwaited() {
-        try (Stave store = withDyingSegment(ExpiryWait.LIMIT.toMillis() + MINUTE)) {
+        try (Stave store = withDyingSegment(DyingSegments.LIMIT.toMillis() + MINUTE)) {
             assertFalse(waits(store));
         }
     }
@@ -186,8 +186,8 @@ class ExpiryWaitTest {
         try (Stave store = withDyingSegment(MINUTE)) {
             assertTrue(waits(store));
             switch (event) {
-                case "clock stands still" -> elapsed.now += ExpiryWait.LIMIT.toNanos();
-                case "clock is set back" -> clock.advance(-ExpiryWait.LIMIT.toMillis());
+                case "clock stands still" -> elapsed.now += DyingSegments.LIMIT.toNanos();
+                case "clock is set back" -> clock.advance(-DyingSegments.LIMIT.toMillis());
                 case "disk fills up" ->
                     disk.capacity(
                             disk.used() + disk.free() - store.health().disk().spareBytes());
