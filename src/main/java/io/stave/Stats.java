@@ -370,7 +370,7 @@ public record Stats(
      * @param hits reads that found their key, including {@code contains} and the keys returned by a {@link Range}
      * @param misses reads of an absent or expired key, including {@code contains}
      * @param asyncBytesInFlight bytes of asynchronous writes accepted but not yet completed
-     * @param warmUpBytes bytes of segments that the {@linkplain Options#warmUp(boolean) warm-up} has read; since 0.9
+     * @param warmUpBytes bytes that the {@linkplain Options#warmUp(boolean) warm-up} has read; since 0.9
      * @since 0.1
      */
     public record Operations(

@@ -4,6 +4,7 @@ import io.stave.StoreClosedException;
 import io.stave.engine.common.Counters;
 import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.KeyBytes;
+import io.stave.engine.io.ColdReader;
 import io.stave.engine.io.MappedFile;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.StoreDirectory;
@@ -41,6 +42,7 @@ public final class ReadPath {
     private final ReadAhead ahead;
     private final NonBlockingReads deferred;
     final WarmUpTrigger warmUp;
+    private final WarmUpTrigger hintWarmUp;
     private volatile View view;
     private volatile boolean closed;
 
@@ -87,7 +89,8 @@ public final class ReadPath {
         this.directory = store.directory();
         this.epoch = store.epoch();
         this.view = new View(null, store.keydir(), store.segments(), Drops.NONE);
-        this.warmUp = new WarmUpTrigger(this, epoch, counters, settings, keydirLoading);
+        this.warmUp = new WarmUpTrigger(WarmUpTarget.RECORDS, this, epoch, counters, settings, keydirLoading);
+        this.hintWarmUp = new WarmUpTrigger(WarmUpTarget.HINTS, this, epoch, counters, settings, keydirLoading);
         this.points = new PointReads(this, store, cold, counters);
         this.ahead = new ReadAhead(this, epoch, cold);
         this.deferred = new DeferredReads(this, store, counters);
@@ -262,5 +265,17 @@ public final class ReadPath {
         if (closed) {
             throw new StoreClosedException();
         }
+    }
+
+    /** Returns a reader for the scans of this store, whose misses start a warm-up of the hints. */
+    public ColdReader newHintReader() {
+        ColdReader files = new ColdFileReader();
+        return (mapping, target, offset) -> {
+            boolean missed = files.read(mapping, target, offset);
+            if (missed) {
+                hintWarmUp.missed(mapping);
+            }
+            return missed;
+        };
     }
 }

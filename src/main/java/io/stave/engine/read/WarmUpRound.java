@@ -11,8 +11,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Reads segments into the page cache, piece by piece, for as long as the uncached rest of the whole store fits into
- * half of the spare memory. Not thread-safe.
+ * Reads segments or their hints into the page cache, piece by piece, for as long as the uncached rest of all of them
+ * fits into their share of the spare memory. Not thread-safe.
  */
 final class WarmUpRound {
 
@@ -21,6 +21,7 @@ final class WarmUpRound {
 
     private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
+    private final WarmUpTarget target;
     private final ReadPath path;
     private final ReaderEpoch epoch;
     private final EngineSettings settings;
@@ -31,11 +32,13 @@ final class WarmUpRound {
     private long pieces;
 
     WarmUpRound(
+            WarmUpTarget target,
             ReadPath path,
             ReaderEpoch epoch,
             EngineSettings settings,
             AtomicLong bytesRead,
             AtomicBoolean missedRecently) {
+        this.target = target;
         this.path = path;
         this.epoch = epoch;
         this.settings = settings;
@@ -61,7 +64,7 @@ final class WarmUpRound {
     private boolean storeFits() {
         long budget = budget();
         for (Segment segment : path.segments()) {
-            for (long offset = 0; offset < segment.length() && uncached <= budget; offset += pieceBytes) {
+            for (long offset = 0; offset < target.length(segment) && uncached <= budget; offset += pieceBytes) {
                 uncached += uncachedLength(segment, (int) offset);
             }
         }
@@ -69,11 +72,15 @@ final class WarmUpRound {
     }
 
     private long budget() {
-        return settings.warmUp().spareMemory().getAsLong() / 2;
+        return settings.warmUp().spareMemory().getAsLong() / target.memoryDivisor;
     }
 
     private boolean read(Segment segment) {
-        for (long offset = 0, end = segment.length(); offset < end; offset += pieceBytes) {
+        Mapping mapping = target.mapping(segment);
+        if (mapping == null) {
+            return true;
+        }
+        for (long offset = 0, end = target.length(segment); offset < end; offset += pieceBytes) {
             int length = uncachedLength(segment, (int) offset);
             if (length == 0) {
                 continue;
@@ -83,7 +90,7 @@ final class WarmUpRound {
             }
             long started = settings.clock().nanos();
             // Outside the epoch, so that a slow disk delays neither the deletion of a merged segment nor a close.
-            if (!segment.mapping().load((int) offset, length)) {
+            if (!mapping.load((int) offset, length)) {
                 break; // an I/O error is left for a get to report
             }
             uncached -= length;
@@ -104,13 +111,13 @@ final class WarmUpRound {
     private int uncachedLength(Segment segment, int offset) {
         int slot = epoch.enter();
         try {
-            if (!path.view().segments().isUnreplaced(segment)) {
+            int length = (int) Math.min(pieceBytes, target.length(segment) - offset);
+            Mapping mapping = target.mapping(segment);
+            if (!path.view().segments().isUnreplaced(segment) || mapping == null || length <= 0) {
                 return 0;
             }
-            int length = (int) Math.min(pieceBytes, segment.length() - offset);
-            Mapping mapping = segment.mapping();
             // An estimate would read the piece.
-            return mapping.estimatesResidency() || !mapping.resident(offset, length) ? length : 0;
+            return mapping.estimatesResidency() || !target.isCached(segment, offset, length) ? length : 0;
         } finally {
             epoch.exit(slot);
         }

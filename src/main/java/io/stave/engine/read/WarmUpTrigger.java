@@ -36,6 +36,7 @@ final class WarmUpTrigger {
     /** The pause after a round that found no memory or nothing to read, which is every round of a large store. */
     static final long RETRY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+    private final WarmUpTarget target;
     private final ReadPath path;
     private final ReaderEpoch epoch;
     private final Counters counters;
@@ -51,17 +52,19 @@ final class WarmUpTrigger {
     private final Set<Long> warmed = new HashSet<>();
 
     WarmUpTrigger(
+            WarmUpTarget target,
             ReadPath path,
             ReaderEpoch epoch,
             Counters counters,
             EngineSettings settings,
             BooleanSupplier keydirLoading) {
+        this.target = target;
         this.path = path;
         this.epoch = epoch;
         this.counters = counters;
         this.settings = settings;
         this.keydirLoading = keydirLoading;
-        this.sampleSize = settings.warmUp().misses();
+        this.sampleSize = settings.warmUp().misses() * target.missesFactor;
     }
 
     /** Reports {@link ParallelReads}, of which as many as can overlap count as one wait. */
@@ -105,12 +108,12 @@ final class WarmUpTrigger {
             }
             List<Segment> missed = mostMissedFirst();
             succeeded = !missed.isEmpty()
-                    && new WarmUpRound(path, epoch, settings, counters.warmUpBytes, missedRecently)
+                    && new WarmUpRound(target, path, epoch, settings, counters.warmUpBytes, missedRecently)
                             .read(missed, warmed);
         } catch (StoreClosedException | OutOfMemoryError e) {
             // Nothing depends on a warm-up.
         }
-        if (succeeded) {
+        if (succeeded && target == WarmUpTarget.RECORDS) {
             path.cold.reset();
         }
         sampleAgainAfter(succeeded ? 0 : RETRY_NANOS);
@@ -131,9 +134,9 @@ final class WarmUpTrigger {
         warmed.retainAll(segments.stream().map(Segment::id).collect(Collectors.toSet()));
         List<Map.Entry<Segment, Long>> bytesPerMiss = new ArrayList<>();
         for (Segment segment : segments) {
-            Integer count = misses.get(segment.mapping());
+            Integer count = misses.get(target.mapping(segment));
             if (count != null && !warmed.contains(segment.id())) {
-                bytesPerMiss.add(Map.entry(segment, segment.length() / count));
+                bytesPerMiss.add(Map.entry(segment, target.length(segment) / count));
             }
         }
         return bytesPerMiss.stream()

@@ -159,6 +159,11 @@ public final class SegmentHint {
         return loaded != null ? loaded : load();
     }
 
+    /** Like {@link #sorted}, but returns null if the index is not loaded. */
+    public @Nullable SortedHint peekSorted() {
+        return sorted;
+    }
+
     private @Nullable SortedHint load() throws BadHintException {
         mutex.lock();
         try {

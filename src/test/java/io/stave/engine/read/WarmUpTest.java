@@ -1,10 +1,13 @@
 package io.stave.engine.read;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Durability;
 import io.stave.MergePolicy;
 import io.stave.Options;
+import io.stave.ReadOnlyStave;
+import io.stave.SegmentStats;
 import io.stave.Stave;
 import io.stave.engine.Engine;
 import io.stave.engine.ReadOnlyEngine;
@@ -13,6 +16,7 @@ import io.stave.engine.common.IndexSettings;
 import io.stave.engine.common.Scheduler;
 import io.stave.engine.common.WarmUpQueue;
 import io.stave.engine.common.WarmUpSettings;
+import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.support.Background;
@@ -228,5 +232,30 @@ class WarmUpTest {
         }
         Background.await(() -> !queue.isRunning());
         assertEquals(1, pieces.size());
+    }
+
+    private void scan(ReadOnlyStave reader, int times) {
+        for (int i = 0; i < times; i++) {
+            assertEquals(240, reader.range(null, null).keys().stream().count());
+        }
+    }
+
+    @Test
+    void scansWarmTheHintsAloneAndOnlyIfAllOfThemFit() throws IOException {
+        long hintBytes = 0;
+        for (SegmentStats segment : store.stats().segments()) {
+            hintBytes += Files.size(path.resolve(HintFile.name(segment.id())));
+        }
+        try (var reader = ReadOnlyEngine.open(coldDirectory(), OPTIONS, settings(Scheduler.INLINE))) {
+            spare = hintBytes / 2;
+            scan(reader, MISSES);
+            assertEquals(0, reader.stats().operations().warmUpBytes());
+
+            spare = hintBytes;
+            clock.now += WarmUpTrigger.RETRY_NANOS;
+            scan(reader, MISSES);
+            long read = reader.stats().operations().warmUpBytes();
+            assertTrue(read > hintBytes * 3 / 4 && read <= hintBytes, read + " of " + hintBytes + " bytes");
+        }
     }
 }

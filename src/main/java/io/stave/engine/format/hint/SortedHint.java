@@ -111,6 +111,25 @@ public final class SortedHint implements AutoCloseable {
         return file.length();
     }
 
+    /** The mapping that a {@link ColdReader} receives. Its memory is not safe to access. */
+    public Mapping mapping() {
+        return file;
+    }
+
+    /** Whether this range is mapped, and not completely in the page cache. */
+    public boolean isCold(int offset, int length) {
+        try {
+            retain();
+        } catch (BadHintException e) {
+            return false;
+        }
+        try {
+            return length <= file.length() - offset && !file.resident(offset, length);
+        } finally {
+            release();
+        }
+    }
+
     /** Returns an iterator over one run for one-off use, which prefers the file to the mapping. */
     public HintIterator iterator(int run) {
         return new HintIterator(this, run, Mapping::readFile);

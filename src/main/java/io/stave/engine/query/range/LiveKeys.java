@@ -80,6 +80,7 @@ public final class LiveKeys implements RangeSource {
         SortedKeys sorted = new SortedKeys(
                 views,
                 deadEntries,
+                reads.newHintReader(),
                 segment -> new SegmentFile(reads, segment, replaced -> {
                     throw new SegmentReplacedException(replaced.name());
                 }));

@@ -3,9 +3,9 @@ package io.stave.engine.query.range;
 import io.stave.engine.format.hint.HintSorter;
 import io.stave.engine.format.hint.SortedHint;
 import io.stave.engine.format.segment.SegmentWalk;
+import io.stave.engine.io.ColdReader;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.lock.Platform;
-import io.stave.engine.read.ColdFileReader;
 import io.stave.engine.segments.Segment;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
@@ -30,7 +30,11 @@ final class ScanWorkspace {
 
         private final AtomicReferenceArray<@Nullable WeakReference<ScanWorkspace>> idle =
                 new AtomicReferenceArray<>(SLOTS);
-        private final ColdFileReader cold = new ColdFileReader();
+        private final ColdReader cold;
+
+        Pool(ColdReader cold) {
+            this.cold = cold;
+        }
 
         ScanWorkspace take() {
             for (int i = 0; i < SLOTS; i++) {

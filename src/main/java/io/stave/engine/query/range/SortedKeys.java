@@ -6,6 +6,7 @@ import io.stave.engine.format.hint.SortedHint;
 import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.summary.Summary;
+import io.stave.engine.io.ColdReader;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.query.range.DeadRanges.Span;
 import io.stave.engine.read.SegmentReplacedException;
@@ -60,13 +61,14 @@ public final class SortedKeys {
     private final @Nullable SortedKeys store;
 
     /** {@code files} opens segments, which stay open while this object is in use. */
-    SortedKeys(SortedViews views, int deadEntries, Function<Segment, ReadableFile> files) {
-        this(views, deadEntries, files, null, DeadRanges.NONE);
+    SortedKeys(SortedViews views, int deadEntries, ColdReader hints, Function<Segment, ReadableFile> files) {
+        this(views, deadEntries, new ScanWorkspace.Pool(hints), files, null, DeadRanges.NONE);
     }
 
     private SortedKeys(
             SortedViews views,
             int deadEntries,
+            ScanWorkspace.Pool workspaces,
             Function<Segment, ReadableFile> files,
             @Nullable SortedKeys store,
             DeadRanges known) {
@@ -74,7 +76,7 @@ public final class SortedKeys {
         this.deadEntries = deadEntries;
         this.files = files;
         this.store = store;
-        this.workspaces = store == null ? new ScanWorkspace.Pool() : store.workspaces;
+        this.workspaces = workspaces;
         this.dead = new AtomicReference<>(known);
     }
 
@@ -83,7 +85,7 @@ public final class SortedKeys {
         long lastKnownDrop = lastDrop;
         DeadRanges known = Objects.requireNonNull(dead.get());
         return () -> {
-            SortedKeys keys = new SortedKeys(views, deadEntries, snapshotFiles, this, known);
+            SortedKeys keys = new SortedKeys(views, deadEntries, workspaces, snapshotFiles, this, known);
             keys.lastDrop = lastKnownDrop;
             return keys;
         };
