@@ -352,9 +352,13 @@ final class Host implements StoreListener {
         damaged = false;
     }
 
-    /** Enlarges the disk if files have outgrown it on one without a limit. */
+    /**
+     * Enlarges the disk if files have outgrown it on one without a limit. A repair may bring back thousands of drops,
+     * whose MANIFEST must be rewritten.
+     */
     void makeRoomFor(SimulatedDirectory files) {
-        volumeBytes = Math.max(volumeBytes, files.used() + run.configuration.volumeBytes() / 4);
+        long forDrops = 2L * Disks.read(files, "MANIFEST").length;
+        volumeBytes = Math.max(volumeBytes, files.used() + forDrops + run.configuration.volumeBytes() / 4);
         run.trace(() -> "the files take " + files.used() + " of " + volumeBytes + " bytes");
     }
 
