@@ -23,13 +23,20 @@ public final class TransferBuffers {
     /** The capacity of a pooled buffer, in bytes. */
     public static final int LENGTH = PageCache.PIECE;
 
-    /** The pool of the process: 4 MiB at most. */
-    public static final TransferBuffers SHARED = new TransferBuffers(64, ByteBuffer::allocateDirect);
+    /** The pool of the process. With {@link #LONG}, it takes 4 MiB at most. */
+    public static final TransferBuffers SHARED = new TransferBuffers(56, LENGTH, ByteBuffer::allocateDirect);
+
+    /** The capacity of a buffer of {@link #LONG}. */
+    public static final int LONG_LENGTH = 2 * LENGTH;
+
+    /** For cold reads that should reach the disk as one request. */
+    public static final TransferBuffers LONG = new TransferBuffers(4, LONG_LENGTH, ByteBuffer::allocateDirect);
 
     /** The capacity of an overflow buffer. Small, because the JDK caches as much native memory for the thread. */
     static final int OVERFLOW_LENGTH = 16 * 1024;
 
     private final int maxBuffers;
+    private final int length;
     private final IntFunction<ByteBuffer> allocator;
     private final Mutex lock = new Mutex();
     private final Condition returned = lock.newCondition();
@@ -43,8 +50,9 @@ public final class TransferBuffers {
     @GuardedBy("lock")
     private int allocating;
 
-    TransferBuffers(int maxBuffers, IntFunction<ByteBuffer> allocator) {
+    TransferBuffers(int maxBuffers, int length, IntFunction<ByteBuffer> allocator) {
         this.maxBuffers = maxBuffers;
+        this.length = length;
         this.allocator = allocator;
         this.free = new ArrayDeque<>(maxBuffers);
     }
@@ -76,7 +84,7 @@ public final class TransferBuffers {
     private ByteBuffer grow() {
         ByteBuffer buffer = null;
         try {
-            buffer = allocator.apply(LENGTH);
+            buffer = allocator.apply(length);
             return buffer;
         } catch (OutOfMemoryError e) {
             return awaitReturned(e);

@@ -186,6 +186,33 @@ final class ColdReads {
         return read(mapping, ByteBuffer.wrap(bytes), offset) ? bytes : null;
     }
 
+    /** Like {@link #fetch}, but reads a longer range with one call if a buffer for that is free. */
+    byte @Nullable [] fetchRun(Mapping mapping, int offset, int length) {
+        if (length <= MAX_COPY || length > TransferBuffers.LONG_LENGTH) {
+            return fetch(mapping, offset, length);
+        }
+        byte[] bytes = new byte[length];
+        ByteBuffer buffer;
+        try {
+            buffer = TransferBuffers.LONG.acquire();
+        } catch (OutOfMemoryError e) {
+            suspend();
+            return null;
+        }
+        try {
+            if (!buffer.isDirect()) {
+                return read(mapping, ByteBuffer.wrap(bytes), offset) ? bytes : null;
+            }
+            if (!read(mapping, buffer.limit(length), offset)) {
+                return null;
+            }
+            buffer.get(0, bytes);
+            return bytes;
+        } finally {
+            TransferBuffers.LONG.release(buffer);
+        }
+    }
+
     /** Like {@link Mapping#readFile}. */
     boolean read(Mapping mapping, ByteBuffer target, int offset) {
         try {

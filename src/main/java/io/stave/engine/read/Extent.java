@@ -1,6 +1,7 @@
 package io.stave.engine.read;
 
 import io.stave.engine.io.Mapping;
+import io.stave.engine.io.TransferBuffers;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -37,7 +38,7 @@ public final class Extent {
     boolean isNear(Mapping source, int offset, int length) {
         return source == mapping
                 && Math.max(to, offset + length) - Math.min(from, offset)
-                        <= Math.min(ColdReads.MAX_COPY, length() + MAX_GAP + length);
+                        <= Math.min(TransferBuffers.LONG_LENGTH, length() + MAX_GAP + length);
     }
 
     /** Extends this range over a record, and returns by how many bytes. */
@@ -53,7 +54,7 @@ public final class Extent {
     }
 
     void fetch(ColdReads cold) {
-        bytes = cold.fetch(mapping, from, length());
+        bytes = cold.fetchRun(mapping, from, length());
     }
 
     boolean contains(Mapping source, int offset, int length) {

@@ -17,7 +17,7 @@ class TransferBuffersTest {
     /** How many more allocations succeed. */
     private final AtomicInteger available = new AtomicInteger(100);
 
-    private final TransferBuffers pool = new TransferBuffers(2, length -> {
+    private final TransferBuffers pool = new TransferBuffers(2, TransferBuffers.LENGTH, length -> {
         if (available.getAndDecrement() <= 0) {
             throw new OutOfMemoryError("Cannot reserve direct buffer memory");
         }

@@ -19,6 +19,7 @@ import io.stave.StoreClosedException;
 import io.stave.TypedStave;
 import io.stave.engine.Engine;
 import io.stave.engine.io.RealDirectory;
+import io.stave.engine.io.TransferBuffers;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.FileOp;
@@ -35,6 +36,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntUnaryOperator;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -125,9 +127,25 @@ class ReadAheadTest {
     void adjacentRecordsShareARead() {
         assertGetAll(IntStream.of(0));
         assertEquals(
-                2, count(FileOp.READ, () -> assertGetAll(IntStream.range(0, 40).map(i -> storedAt(i)))));
+                2, count(FileOp.READ, () -> assertGetAll(IntStream.range(0, 80).map(i -> storedAt(i)))));
         assertEquals(
-                2, count(FileOp.READ, () -> assertGetAll(IntStream.range(0, 40).map(i -> storedAt(200 - i)))));
+                2, count(FileOp.READ, () -> assertGetAll(IntStream.range(0, 80).map(i -> storedAt(200 - i)))));
+    }
+
+    @Test
+    void longRunIsReadWithoutAFreeBufferAndAfterAFailure() {
+        Runnable run = () -> assertGetAll(IntStream.range(0, 40).map(i -> storedAt(i)));
+        run.run();
+        List<ByteBuffer> taken = Stream.generate(TransferBuffers.LONG::acquire)
+                .takeWhile(ByteBuffer::isDirect)
+                .toList();
+        try {
+            assertEquals(1, count(FileOp.READ, run));
+        } finally {
+            taken.forEach(TransferBuffers.LONG::release);
+        }
+        directory.fail(FileOp.READ, GateDirectory::segment, new IOException("Too many open files"));
+        run.run();
     }
 
     @Test
