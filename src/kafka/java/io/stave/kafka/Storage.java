@@ -3,7 +3,6 @@ package io.stave.kafka;
 import io.stave.CorruptionException;
 import io.stave.Entry;
 import io.stave.Options;
-import io.stave.Range;
 import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.StaveException;
@@ -12,10 +11,7 @@ import io.stave.StoreFullException;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -52,9 +48,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class Storage {
 
-    /** Up to 4.2, Kafka commits a task after this many changelog records, so possibly never if it has no changelog. */
-    private static final int WRITES_PER_EXPIRY = 10_000;
-
     private final Stave stave;
     private final StoreFiles files;
     private final Layout layout;
@@ -72,7 +65,8 @@ final class Storage {
     private volatile long bufferedBytes;
 
     // Guarded by the lock.
-    private final Set<StoredCursor> scansWithoutSnapshot = new HashSet<>();
+    private final LiveScans scans;
+    private final Retention retention;
     private final Checkpoint checkpoint;
     private final CheckpointWriter checkpointWriter;
     private final Handover handover;
@@ -98,6 +92,8 @@ final class Storage {
         this.task = task;
         this.transactional = StoreConfig.transactional(context.appConfigs()) && !task.global();
         this.buffer = new TransactionBuffer(stave::contains);
+        this.scans = new LiveScans(stave);
+        this.retention = new Retention(stave, layout, time, task, checkpoint, checkpointWriter, scans);
         this.handover = new Handover(files, task);
         this.timeIndex = new TimeIndex(layout);
         this.recordDropped = layout.timed() ? KafkaInternals.droppedRecords(context) : () -> {};
@@ -220,9 +216,7 @@ final class Storage {
 
     /** Opens a cursor that moves to a snapshot before the next write. Needs the lock. */
     StoredCursor storedCursor(Selection selection) {
-        StoredCursor cursor = new StoredCursor(stave, selection);
-        scansWithoutSnapshot.add(cursor);
-        return cursor;
+        return scans.open(selection);
     }
 
     /** Returns null if no buffered write is visible. Needs the lock. */
@@ -232,8 +226,7 @@ final class Storage {
 
     /** Needs the lock. */
     void release(StoredCursor cursor) {
-        scansWithoutSnapshot.remove(cursor);
-        cursor.close();
+        scans.close(cursor);
     }
 
     // ---- writes
@@ -257,7 +250,7 @@ final class Storage {
         markUnclean();
         beforeWrite();
         writes++;
-        boolean live = admit(key, value);
+        boolean live = retention.admit(key, value, writes);
         if (live) {
             timeIndex.update(key, value);
             BatchWriter.write(stave, layout, key, value);
@@ -272,7 +265,7 @@ final class Storage {
                     + " bytes; the maximum is " + Stave.MAX_KEY_LENGTH);
         }
         writes++;
-        boolean live = admit(key, value);
+        boolean live = retention.admit(key, value, writes);
         if (live) {
             buffer.put(key, value);
             bufferedBytes = buffer.bytes();
@@ -289,7 +282,7 @@ final class Storage {
             BatchWriter batch = new BatchWriter(stave, layout);
             for (ConsumerRecord<byte[], byte[]> record : records) {
                 byte[] key = Layout.stored(record.key());
-                if (admit(key, record.value())) {
+                if (retention.admit(key, record.value(), writes)) {
                     timeIndex.update(key, record.value());
                     batch.add(key, record.value());
                 }
@@ -298,51 +291,6 @@ final class Storage {
             KafkaInternals.restorePosition(records, position, context);
             publishCommitted();
         });
-    }
-
-    /** Advances the stream time to a key, and prepares its write. Returns false if the key has expired. */
-    private boolean admit(byte[] key, byte @Nullable [] value) {
-        if (!layout.timed()) {
-            return true;
-        }
-        long keyTime = layout.time(key);
-        boolean accepted = time.observe(keyTime);
-        if (task.discardsAfterCrash() && !checkpoint.clean) {
-            // Kafka does not commit a running store under exactly-once, and a crash discards it.
-            time.releaseExpired();
-        } else if (!KafkaRelease.STORES_KEEP_OFFSETS && task.changelog() == null && writes % WRITES_PER_EXPIRY == 0) {
-            expire();
-        }
-        if (!accepted || value == null) {
-            return keyTime >= time.oldestLive();
-        }
-        if (keyTime < time.oldestLive()) {
-            removeFloor();
-        }
-        KeyShape shape = checkpoint.keyShape.with(key, layout);
-        if (shape.minLength() != checkpoint.keyShape.minLength()
-                || shape.lastZero() != checkpoint.keyShape.lastZero()) {
-            checkpoint.keyShape = shape;
-            checkpointWriter.save();
-        }
-        return true;
-    }
-
-    /** Deletes what expired in earlier runs, so that it does not reappear next to a write of the same age. */
-    private void removeFloor() {
-        beforeWrite();
-        long floor = time.oldestLive();
-        try (Range.Cursor<byte[]> keys = Layout.data(stave).keys()) {
-            for (byte[] key : keys) {
-                if (layout.time(key) < floor) {
-                    stave.delete(key);
-                }
-            }
-        }
-        // The scan has not seen what is behind the clock.
-        checkpoint.oldestLive = time.millis();
-        checkpointWriter.save();
-        time.setFloor(0);
     }
 
     private void markUnclean() {
@@ -354,17 +302,8 @@ final class Storage {
 
     /** Precedes each write of data to Stave. */
     private void beforeWrite() {
-        snapshotScans();
+        scans.moveToSnapshots();
         checkpointWriter.beforeData();
-    }
-
-    private void snapshotScans() {
-        if (!scansWithoutSnapshot.isEmpty()) {
-            for (StoredCursor scan : List.copyOf(scansWithoutSnapshot)) {
-                scan.continueIn(stave.snapshot());
-                scansWithoutSnapshot.remove(scan);
-            }
-        }
     }
 
     // ---- commits
@@ -406,7 +345,7 @@ final class Storage {
             checkpoint.offsets = covered(offsets);
             checkpoint.clean = true;
             if (layout.timed()) {
-                expire();
+                retention.expire();
             } else {
                 checkpointWriter.save();
             }
@@ -445,14 +384,6 @@ final class Storage {
         });
     }
 
-    /** Saves the checkpoint with the oldest live time, and then lets Stave discard what is older. */
-    private void expire() {
-        checkpoint.oldestLive = time.oldestLive();
-        checkpointWriter.save();
-        snapshotScans();
-        time.releaseExpired();
-    }
-
     void sync() {
         runLocked(stave::sync);
     }
@@ -484,7 +415,7 @@ final class Storage {
     void close() {
         runEvenIfClosed(() -> {
             open = false;
-            scansWithoutSnapshot.clear();
+            scans.clear();
             replaceBuffer();
             stave.close();
         });
