@@ -134,10 +134,7 @@ final class AcceleratorBench {
     private void readAhead() throws Exception {
         compare("read-ahead", 1, on -> {
             for (Path file : Directories.files(path(true))) {
-                check(new ProcessBuilder("dd", "if=" + file, "iflag=nocache", "count=0")
-                                .start()
-                                .waitFor()
-                        == 0);
+                Directories.evict(file);
             }
             try (Stave store = open(true, ON)) {
                 return time(20, () -> get(store, on));
