@@ -235,6 +235,10 @@ final class Promises {
         if (isUnhindered()) {
             run.history.durableUpTo(run.history.lastVersion());
             run.idle(Duration.ofSeconds(3));
+            // On a slow disk, the image may still be saved after the last merge.
+            for (int i = 0; i < 20 && !Disks.list(run.host.copy(), ".table.tmp").isEmpty(); i++) {
+                run.idle(Duration.ofSeconds(1));
+            }
             checkIdleStore();
             if (run.includes(Operation.READER)) {
                 run.reader.catchUp();
