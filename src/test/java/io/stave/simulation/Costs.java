@@ -18,7 +18,9 @@ final class Costs {
 
     private static final int READS_PER_CLOSE = 4;
     private static final int SCANS = 100;
-    private static final int MAX_ROUNDS = 6;
+
+    /** After a pause during a fill, the next waits for 1.5 ms of misses, which may take a microsecond each. */
+    private static final int MAX_ROUNDS = 20;
 
     private Costs() {}
 
