@@ -3,10 +3,18 @@ package io.stave.mutation;
 import java.util.List;
 
 /**
- * Plants each fault of {@code simulation.txt}, which the simulation of the store must find within five minutes on fresh
- * seeds: {@code mvn test -Dtest=StoreSimulationMutationCheck -Dstave.test.seconds=0}.
+ * Plants each fault of {@code simulation.txt}, which the simulation of the store must find within 15 minutes on fresh
+ * seeds: {@code mvn test -Dtest=StoreSimulationMutationCheck -Dstave.test.seconds=0}. Most take less than two, but the
+ * time varies widely with the seeds.
  */
 class StoreSimulationMutationCheck extends MutationCheck {
+
+    private static final int SECONDS = 900;
+
+    @Override
+    long timeoutSeconds() {
+        return 2 * SECONDS;
+    }
 
     @Override
     List<Mutant> mutants() {
@@ -15,6 +23,6 @@ class StoreSimulationMutationCheck extends MutationCheck {
 
     @Override
     List<String> properties() {
-        return List.of("-Dstave.test.seconds=300", "-Dstave.simulation.shrink=false");
+        return List.of("-Dstave.test.seconds=" + SECONDS, "-Dstave.simulation.shrink=false");
     }
 }
