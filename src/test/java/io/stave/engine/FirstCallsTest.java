@@ -77,6 +77,16 @@ class FirstCallsTest {
         check("overflow", "-XX:MaxJavaStackTraceDepth=8");
     }
 
+    /** Otherwise the application's first wait on a condition or latch deoptimizes all code that locks. */
+    @Test
+    @Tag("long")
+    void openLoadsTwoKindsOfLockQueueNodes() throws Exception {
+        String log = check("write");
+        String open = log.substring(0, log.indexOf(FirstCalls.BEGIN));
+        assertTrue(open.contains("AbstractQueuedSynchronizer$ExclusiveNode'"));
+        assertTrue(open.contains("AbstractQueuedSynchronizer$SharedNode'"));
+    }
+
     @ParameterizedTest
     @ValueSource(classes = {Stave.class, Snapshot.class})
     void programMakesEveryCall(Class<?> api) throws IOException {
@@ -122,7 +132,8 @@ class FirstCallsTest {
         }
     }
 
-    private void check(String mode, String... flags) throws Exception {
+    /** Returns the JVM's log. */
+    private String check(String mode, String... flags) throws Exception {
         List<String> command = new ArrayList<>(List.of(flags));
         command.add(0, ChildJvm.thisJava().resolve("bin/java").toString());
         command.addAll(List.of(
@@ -140,6 +151,7 @@ class FirstCallsTest {
                 List.of(),
                 unchecked,
                 "call StackGuard.ensureRoom first, or, on a hot path, add the class to EagerInitialization");
+        return outcome.out();
     }
 
     private static List<String> uncheckedInitializers(String log) {

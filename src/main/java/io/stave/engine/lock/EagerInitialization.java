@@ -3,11 +3,11 @@ package io.stave.engine.lock;
 import java.util.List;
 
 /**
- * Initializes, at the first open, the classes that a call can reach before it has checked the stack.
+ * Initializes, at the first open, the classes whose first use by a later call would do harm.
  *
  * <p>A class whose initializer has overflowed the stack can never be used again, by any thread. Most classes are first
- * used after {@link StackGuard#ensureRoom}, which leaves enough room for that. These are not, so they must not be left
- * to a call. {@code FirstCallsTest} names any that is missing. Each one delays the first open.
+ * used after {@link StackGuard#ensureRoom}, which leaves enough room for that. The others must not be left to a call.
+ * {@code FirstCallsTest} names any that is missing. Each one delays the first open.
  */
 public final class EagerInitialization {
 
@@ -35,7 +35,12 @@ public final class EagerInitialization {
             "io.stave.engine.transaction.Backend$Memory",
             "io.stave.engine.transaction.RetryLoop",
             "io.stave.engine.write.Write$Condition",
-            "io.stave.engine.write.WriteRequest$State");
+            "io.stave.engine.write.WriteRequest$State",
+            // While the JDK's locks have loaded only one kind of queue node, the JIT compiler assumes that there is no
+            // other. The second one, loaded by any thread, would then discard the compiled code of the whole write
+            // path.
+            "java.util.concurrent.locks.AbstractQueuedSynchronizer$ExclusiveNode",
+            "java.util.concurrent.locks.AbstractQueuedSynchronizer$SharedNode");
 
     private static volatile boolean done;
 
