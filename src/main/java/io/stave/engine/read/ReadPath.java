@@ -22,6 +22,7 @@ import io.stave.engine.spi.NonBlockingReads;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +44,10 @@ public final class ReadPath {
     private final NonBlockingReads deferred;
     final WarmUpTrigger warmUp;
     private final WarmUpTrigger hintWarmUp;
+
+    /** Whether a read of a record or a hint has waited for the disk since a warm-up last paused. */
+    final AtomicBoolean missedRecently = new AtomicBoolean();
+
     private volatile View view;
     private volatile boolean closed;
 

@@ -7,7 +7,6 @@ import io.stave.engine.segments.Segment;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -27,24 +26,16 @@ final class WarmUpRound {
     private final EngineSettings settings;
     private final int pieceBytes;
     private final AtomicLong bytesRead;
-    private final AtomicBoolean missedRecently;
     private long uncached;
     private long pieces;
 
-    WarmUpRound(
-            WarmUpTarget target,
-            ReadPath path,
-            ReaderEpoch epoch,
-            EngineSettings settings,
-            AtomicLong bytesRead,
-            AtomicBoolean missedRecently) {
+    WarmUpRound(WarmUpTarget target, ReadPath path, ReaderEpoch epoch, EngineSettings settings, AtomicLong bytesRead) {
         this.target = target;
         this.path = path;
         this.epoch = epoch;
         this.settings = settings;
         this.pieceBytes = settings.warmUp().pieceBytes();
         this.bytesRead = bytesRead;
-        this.missedRecently = missedRecently;
     }
 
     /** Adds the id of each segment that it finishes to {@code done}. Returns false if memory was short. */
@@ -95,14 +86,14 @@ final class WarmUpRound {
             }
             uncached -= length;
             bytesRead.addAndGet(length);
-            yieldToGets(settings.clock().nanos() - started);
+            yieldToReads(settings.clock().nanos() - started);
         }
         return true;
     }
 
-    /** Leaves the disk to gets for a fifth of the time, if they need it. */
-    private void yieldToGets(long readNanos) {
-        if (missedRecently.getAndSet(false)) {
+    /** Leaves the disk to gets and scans for a fifth of the time, if they need it. */
+    private void yieldToReads(long readNanos) {
+        if (path.missedRecently.getAndSet(false)) {
             settings.clock().sleep(Math.min(readNanos / 4, MAX_PAUSE_NANOS));
         }
     }

@@ -16,7 +16,6 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -45,7 +44,6 @@ final class WarmUpTrigger {
     private final int sampleSize;
     private final Queue<Mapping> sample = new ConcurrentLinkedQueue<>();
     private final AtomicInteger sampled = new AtomicInteger();
-    private final AtomicBoolean missedRecently = new AtomicBoolean();
     private volatile long notBefore = Long.MIN_VALUE;
 
     /** The ids of the segments that have been read. Some kernels evict idle pages, which is no reason to read again. */
@@ -76,8 +74,8 @@ final class WarmUpTrigger {
 
     /** Reports a wait for the disk. */
     void missed(Mapping mapping) {
-        if (!missedRecently.get()) {
-            missedRecently.set(true);
+        if (!path.missedRecently.get()) {
+            path.missedRecently.set(true);
         }
         if (sampled.get() < sampleSize && settings.clock().nanos() >= notBefore) {
             sample.add(mapping);
@@ -108,8 +106,7 @@ final class WarmUpTrigger {
             }
             List<Segment> missed = mostMissedFirst();
             succeeded = !missed.isEmpty()
-                    && new WarmUpRound(target, path, epoch, settings, counters.warmUpBytes, missedRecently)
-                            .read(missed, warmed);
+                    && new WarmUpRound(target, path, epoch, settings, counters.warmUpBytes).read(missed, warmed);
         } catch (StoreClosedException | OutOfMemoryError e) {
             // Nothing depends on a warm-up.
         }

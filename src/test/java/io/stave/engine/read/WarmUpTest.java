@@ -27,6 +27,7 @@ import io.stave.engine.support.TestNanoClock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -256,6 +257,23 @@ class WarmUpTest {
             scan(reader, MISSES);
             long read = reader.stats().operations().warmUpBytes();
             assertTrue(read > hintBytes * 3 / 4 && read <= hintBytes, read + " of " + hintBytes + " bytes");
+        }
+    }
+
+    @Test
+    void roundOfHintsPausesWhileGetsMiss() throws IOException {
+        try (var reader = ReadOnlyEngine.open(coldDirectory(), OPTIONS, settings(Scheduler.INLINE))) {
+            List<String> hints = new ArrayList<>();
+            directory.rule((operation, name, position, length) -> {
+                if (operation == FileOp.READ && name.endsWith(".hint") && queue.isRunning()) {
+                    hints.add(name);
+                    clock.now += 1000;
+                    CompletableFuture.runAsync(() -> reader.get(keyIn(2))).join();
+                }
+            });
+            scan(reader, MISSES);
+            assertTrue(hints.size() > 1, hints::toString);
+            assertEquals(250L * hints.size(), clock.slept);
         }
     }
 }
