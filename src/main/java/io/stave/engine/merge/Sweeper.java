@@ -210,10 +210,11 @@ public final class Sweeper {
 
     /** Whether blobs whose tombstones were refused must go without, because nothing else may free the disk. */
     private boolean mustFreeBlobs() {
-        long since = refusedSince.orElseGet(Platform::nanoTime);
+        long now = store.settings.clock().nanos();
+        long since = refusedSince.orElse(now);
         refusedSince = OptionalLong.of(since);
         try {
-            return Platform.nanoTime() - since >= TOMBSTONE_TIMEOUT_NANOS || store.space.pressure() != Level.AMPLE;
+            return now - since >= TOMBSTONE_TIMEOUT_NANOS || store.space.pressure() != Level.AMPLE;
         } catch (IOException e) {
             return false;
         }

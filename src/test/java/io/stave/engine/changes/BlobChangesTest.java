@@ -20,6 +20,9 @@ import io.stave.WriteOptions;
 import io.stave.engine.Engine;
 import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.StoreInternals;
+import io.stave.engine.common.EngineSettings;
+import io.stave.engine.common.IndexSettings;
+import io.stave.engine.common.Scheduler;
 import io.stave.engine.io.ChildJvm;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Fault;
@@ -30,6 +33,7 @@ import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.QuietLog;
 import io.stave.engine.support.TestClock;
+import io.stave.engine.support.TestNanoClock;
 import java.io.IOException;
 import java.lang.ref.Reference;
 import java.nio.ByteBuffer;
@@ -253,6 +257,28 @@ class BlobChangesTest {
         clock.advance(-1);
         try (Stave store = Engine.open(disk.afterCrash(CrashState.everything()), options, true)) {
             assertNull(store.get(BLOB));
+        }
+    }
+
+    @Test
+    void expiredBlobIsFreedOnceItsTombstoneHasBeenRefusedForAMinute() throws IOException {
+        GateDirectory gate = new GateDirectory(disk);
+        TestNanoClock timer = new TestNanoClock();
+        EngineSettings settings = new EngineSettings(Scheduler.INLINE, Long.MAX_VALUE, timer, IndexSettings.DEFAULT);
+        try (Stave store = Engine.open(gate, options, settings)) {
+            store.put(BLOB, new byte[2000], WriteOptions.defaults().timeToLive(Duration.ofMillis(1)));
+            clock.advance(1);
+            GateDirectory.Rule refusal =
+                    gate.fail(GateDirectory.FileOp.WRITE, GateDirectory::segment, new NoSpaceException("log", "quota"));
+            store.planMerge();
+            timer.now += Duration.ofMinutes(1).toNanos() - 1;
+            store.planMerge();
+            assertEquals(1, store.stats().blobs().count());
+
+            timer.now++;
+            store.planMerge();
+            assertEquals(0, store.stats().blobs().count());
+            gate.remove(refusal);
         }
     }
 
