@@ -22,6 +22,7 @@ import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.StoreInternals;
 import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.Scheduler;
+import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Fault;
 import io.stave.engine.io.Fault.Call;
@@ -357,7 +358,7 @@ final class Host implements StoreListener {
      * whose MANIFEST must be rewritten.
      */
     void makeRoomFor(SimulatedDirectory files) {
-        long forDrops = 2L * Disks.read(files, "MANIFEST").length;
+        long forDrops = 2L * Disks.read(files, ManifestFile.NAME).length;
         volumeBytes = Math.max(volumeBytes, files.used() + forDrops + run.configuration.volumeBytes() / 4);
         run.trace(() -> "the files take " + files.used() + " of " + volumeBytes + " bytes");
     }
