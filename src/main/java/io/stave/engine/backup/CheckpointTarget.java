@@ -125,6 +125,13 @@ final class CheckpointTarget implements Closeable {
         }
     }
 
+    /** Rejects a store that was rolled back to before the existing checkpoint, which may be the only newer copy. */
+    void checkNotNewerThan(long version) {
+        if (previous != null && previous.lastSealedSequence() > version) {
+            throw rolledBack("of version " + previous.lastSealedSequence() + ", but the store is at " + version);
+        }
+    }
+
     /**
      * Makes the directory a checkpoint of these files, and reports the work done.
      *
@@ -194,8 +201,12 @@ final class CheckpointTarget implements Closeable {
     }
 
     private IllegalArgumentException diverged(ListedSegment segment) {
-        return new IllegalArgumentException(directory.path() + " holds a checkpoint with another "
-                + SegmentNames.segment(segment.id()) + ": the store has since been rolled back to an earlier state");
+        return rolledBack("with another " + SegmentNames.segment(segment.id()));
+    }
+
+    private IllegalArgumentException rolledBack(String evidence) {
+        return new IllegalArgumentException(directory.path() + " holds a checkpoint " + evidence
+                + ": the store has since been rolled back to an earlier state. Choose a new directory");
     }
 
     private Optional<ListedSegment> known(long id) {

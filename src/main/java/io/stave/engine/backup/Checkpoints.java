@@ -270,6 +270,7 @@ public final class Checkpoints {
 
     private CheckpointReport write(Point point, StoreDirectory target, boolean link, Predicate<String> verify) {
         try (CheckpointTarget into = CheckpointTarget.open(target, manifestEditor.manifest())) {
+            into.checkNotNewerThan(point.files.version());
             StaveException unsealed = sealer.await();
             errorHandler.check();
             if (unsealed != null) {

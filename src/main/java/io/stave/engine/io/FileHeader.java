@@ -40,6 +40,9 @@ public final class FileHeader {
 
     public static final int LENGTH = CHECKSUM_OFFSET + 4;
 
+    public static final String FOREIGN_FILE_ADVICE =
+            "Move that file out of the directory, and put the original back if it replaced one. If it is the MANIFEST that came from elsewhere, delete that and run 'stave repair'.";
+
     private FileHeader() {}
 
     /** Converts eight ASCII characters to a little-endian magic number. */
@@ -113,7 +116,7 @@ public final class FileHeader {
                     STORE_ID_OFFSET,
                     "store id " + storeId,
                     foundStore + ", a file of another store",
-                    "Move that file out of the directory, and put the original back if it replaced one. If it is the MANIFEST that came from elsewhere, delete that and run 'stave repair'.");
+                    FOREIGN_FILE_ADVICE);
         }
         if (id(header) != id) {
             throw new CorruptionException(

@@ -65,6 +65,7 @@ final class RepairInspection {
             }
             return RebuildInspection.plan(directory, LogParts.MISSING_FILE);
         }
+        ReplacedSegments.checkStoreIds(directory, manifest);
         String mismatch = ManifestCheck.mismatch(directory, manifest);
         // During a dry run, a writer may have replaced both the files and the MANIFEST.
         if (mismatch != null && ManifestFile.isCurrent(directory, manifest)) {
@@ -125,6 +126,7 @@ final class RepairInspection {
             if (segment.isSealed()) {
                 String reason = reason(segment);
                 if (reason != null) {
+                    ReplacedSegments.checkRecords(directory, segment);
                     damages.add(salvage(directory, manifest.sequenceCeiling(), segment, segment.length(), reason));
                 } else if (hasDamagedHint(segment)) {
                     hints.add(segment);
