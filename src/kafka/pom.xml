@@ -255,7 +255,7 @@
       </build>
     </profile>
     <profile>
-      <!-- See docs/RELEASING.md. -->
+      <!-- See docs/internals/RELEASING.md. -->
       <id>release</id>
       <build>
         <plugins>
