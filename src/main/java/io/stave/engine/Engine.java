@@ -157,7 +157,10 @@ public final class Engine extends AbstractStoreReader
 
     private static StaveException cannotOpen(StoreDirectory directory, IOException cause) {
         if (cause instanceof NoSpaceException) {
-            return new StoreFullException("opening the store " + directory.path(), cause);
+            return new StoreFullException(
+                    "opening the store " + directory.path(),
+                    " Free some disk space outside the store, and open it again. A read-only open needs none.",
+                    cause);
         }
         return new StoreIOException(
                 "cannot open the store " + directory.path() + ": " + FileErrors.describe(cause), cause);

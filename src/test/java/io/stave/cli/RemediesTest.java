@@ -12,6 +12,7 @@ import io.stave.engine.support.Silence;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -115,6 +116,44 @@ class RemediesTest {
         sample.open().close();
         sample.run(0, "hint", "rebuild");
         sample.assertIntact();
+    }
+
+    @Test
+    void salvagingBackupWithDamagedBlob() throws IOException {
+        backup.damage(".blob", "large old");
+        SampleStore restored = new SampleStore(directory.resolve("restored"));
+        CorruptionException refusal =
+                assertThrows(CorruptionException.class, () -> Stave.restore(backup.path, restored.path));
+        assertContains("run 'stave verify' on the copy", refusal.getMessage());
+
+        Files.createDirectories(restored.path);
+        for (Path file : backup.files("")) {
+            restored.copyIn(file);
+        }
+        assertContains("oldblob", restored.run(3, "verify"));
+        restored.expected.putAll(backup.expected);
+        try (Stave store = restored.open()) {
+            restored.delete(store, "oldblob");
+        }
+        restored.assertIntact();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void verifyPredictsThatBadHeaderOrLengthFailsTheOpen(boolean header) throws IOException {
+        if (header) {
+            sample.damage(".seg", "STAVESEG");
+        } else {
+            Path segment = sample.files(".seg").get(0);
+            Files.write(segment, Arrays.copyOf(Files.readAllBytes(segment), 1000));
+        }
+        assertContains("opening the store for writing fails", sample.run(3, "verify"));
+        sample.refusal();
+    }
+
+    @Test
+    void checkpointIntoTheStoreItselfIsAUsageError() {
+        assertContains("is the store itself", sample.run(2, "checkpoint", sample.path.toString()));
     }
 
     @Test

@@ -13,6 +13,8 @@ import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Text;
 import io.stave.cli.terminal.Units;
 import io.stave.engine.backup.Restore;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -45,8 +47,11 @@ public final class CheckpointCommand extends ReportingCommand<CheckpointReport> 
     }
 
     @Override
-    protected CheckpointReport find(ProgressReporter progress) {
+    protected CheckpointReport find(ProgressReporter progress) throws IOException {
         Path target = Objects.requireNonNull(directory, "set by picocli");
+        if (Files.exists(target) && Files.isSameFile(store(), target)) {
+            throw usage(target + " is the store itself; choose another directory for its checkpoint");
+        }
         try {
             if (StorePaths.isCheckpoint(store())) {
                 progress.begin("verifying " + store() + " and copying it");

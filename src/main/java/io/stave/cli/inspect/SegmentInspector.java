@@ -72,6 +72,11 @@ final class SegmentInspector {
         }
     }
 
+    /** Even with a good hint, an open checks the header and the length of a segment. */
+    private static boolean opens(ListedSegment segment, CorruptionException damage, long length) {
+        return damage.offset() >= SegmentHeader.LENGTH && length >= segment.length();
+    }
+
     /** Reads the segment. {@code share} is passed through to the result. */
     SegmentFindings find(ReadableFile file, HintFindings.@Nullable SegmentUsage share) throws IOException {
         long length = file.length();
@@ -81,7 +86,7 @@ final class SegmentInspector {
             anomalies.add(
                     segment == null
                             ? Anomaly.standalone(file.name(), e.offset(), e.expected(), e.actual())
-                            : Anomaly.of(directory, e, hintGood));
+                            : Anomaly.of(directory, e, hintGood && opens(segment, e, length)));
         } catch (FormatVersionException e) {
             if (segment != null) {
                 throw e;

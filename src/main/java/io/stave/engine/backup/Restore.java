@@ -27,6 +27,9 @@ import java.util.List;
 /** Creates a new store from a checkpoint, verifying all of it before copying anything. */
 public final class Restore {
 
+    private static final String SALVAGE_ADVICE = "Nothing was restored. Use another checkpoint, or copy this directory,"
+            + " run 'stave verify' on the copy, and follow its advice; the copy then is the restored store.";
+
     private Restore() {}
 
     /** See {@link io.stave.Stave#restore}. */
@@ -34,7 +37,12 @@ public final class Restore {
         String doing = "restoring " + checkpoint + " to " + directory;
         try (StoreDirectory source = ReadOnlyDirectory.open(checkpoint)) {
             long started = Platform.nanoTime();
-            Verified verified = verified(source);
+            Verified verified;
+            try {
+                verified = verified(source);
+            } catch (CorruptionException e) {
+                throw new CorruptionException(e.file(), e.offset(), e.expected(), e.actual(), SALVAGE_ADVICE, e);
+            }
             try (StoreDirectory target = RealDirectory.create(directory)) {
                 return copy(source, verified, target, started);
             }

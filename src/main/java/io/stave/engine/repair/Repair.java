@@ -1,5 +1,6 @@
 package io.stave.engine.repair;
 
+import io.stave.StoreFullException;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.hint.HintFile;
@@ -9,6 +10,7 @@ import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.ReadOnlyDirectory;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.io.StoreDirectory;
@@ -124,6 +126,11 @@ public final class Repair {
             }
             replaceHints(directory, plan);
             return plan;
+        } catch (NoSpaceException e) {
+            throw new StoreFullException(
+                    "repairing " + store,
+                    " Nothing more is lost. Free disk space outside the store, and repair it again.",
+                    e);
         }
     }
 

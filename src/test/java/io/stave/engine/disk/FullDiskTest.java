@@ -8,15 +8,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.Durability;
 import io.stave.MergePolicy;
 import io.stave.Options;
+import io.stave.ReadOnlyStave;
 import io.stave.SegmentStats;
 import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.StoreFullException;
 import io.stave.engine.Engine;
+import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.Keys;
 import io.stave.engine.model.ModelValue;
+import io.stave.engine.model.SimulatedProcess;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.QuietLog;
@@ -65,6 +68,22 @@ class FullDiskTest {
         assertEquals(to - from, store.stats().keys());
         for (int i = from; i < to; i++) {
             assertTrue(store.contains(Keys.value(i, 8)), "key " + i);
+        }
+    }
+
+    @Test
+    void storeWithoutItsReserveOpensOnlyForReadingAndSaysSo() {
+        try (Stave store = Engine.open(new SimulatedProcess(directory), OPTIONS, true)) {
+            store.put(new byte[] {1}, new byte[] {2});
+        }
+        directory.fillDisk();
+
+        String refusal = assertThrows(
+                        StoreFullException.class, () -> Engine.open(new SimulatedProcess(directory), OPTIONS, true))
+                .getMessage();
+        assertTrue(refusal.contains("outside the store") && !refusal.contains("delete keys"), refusal);
+        try (ReadOnlyStave reader = ReadOnlyEngine.open(directory, OPTIONS, true)) {
+            assertEquals(2, reader.get(new byte[] {1})[0]);
         }
     }
 
