@@ -130,6 +130,7 @@ class RemediesTest {
         for (Path file : backup.files("")) {
             restored.copyIn(file);
         }
+        assertContains("does not read blobs", restored.run(0, "repair"));
         assertContains("oldblob", restored.run(3, "verify"));
         restored.expected.putAll(backup.expected);
         try (Stave store = restored.open()) {

@@ -5,7 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.stave.CheckpointOptions;
+import io.stave.CorruptionException;
 import io.stave.Stave;
+import io.stave.engine.format.manifest.History;
 import io.stave.engine.support.QuietLog;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,11 +15,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Two forks of a store write files of the same names. Neither a repair nor a checkpoint may mix them up silently. */
 @ExtendWith(QuietLog.class)
@@ -70,6 +74,7 @@ class WrongBackupTest {
         ours.copyIn(theirs);
 
         Map<Path, String> before = ours.image();
+        assertContains("put the original file back", ours.run(3, "verify"));
         assertContains("put the original back", ours.run(3, "repair", "--dry-run"));
         assertContains("put the original back", ours.run(3, "repair"));
         assertEquals(before, ours.image());
@@ -109,7 +114,49 @@ class WrongBackupTest {
     }
 
     @Test
-    void storeThatWasRolledBackKeepsItsNewerCheckpoint() throws IOException {
+    void damagedLogIsNotRestoredFromABackup() throws IOException {
+        SampleStore killed;
+        try (Stave store = origin.open()) {
+            origin.put(store, "synced", "damage me");
+            store.sync();
+            origin.put(store, "later", "value");
+            store.sync();
+            killed = fork("killed", "copy");
+        }
+        killed.damage(".seg", "damage me");
+        assertContains("no backup has this segment", killed.run(3, "verify"));
+    }
+
+    @Test
+    void damagedDestinationIsNamed() throws IOException {
+        SampleStore backup = new SampleStore(directory.resolve("backup"));
+        try (Stave store = origin.open()) {
+            store.checkpoint(backup.path);
+            backup.damage("MANIFEST", "STAVEHIS");
+            CorruptionException refusal = assertThrows(CorruptionException.class, () -> store.checkpoint(backup.path));
+            assertContains(backup.path + ". Choose a new directory", refusal.getMessage());
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void checkpointOlderThanTheStoresHistoryCanBeUpdated() throws IOException {
+        SampleStore backup = new SampleStore(directory.resolve("backup"));
+        for (int open = 0; open <= History.MAX_EPOCHS + 1; open++) {
+            try (Stave store = origin.open()) {
+                origin.put(store, "opens", "" + open);
+                if (open == 0 || open > History.MAX_EPOCHS) {
+                    store.checkpoint(backup.path);
+                }
+            }
+        }
+        backup.expected.putAll(origin.expected);
+        backup.assertIntact();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void storeThatWasRolledBackKeepsItsNewerCheckpoint(boolean overtakesAndMerges) throws IOException {
         SampleStore stale = fork("stale", "copy");
         SampleStore backup = new SampleStore(directory.resolve("backup"));
         CheckpointOptions copy = CheckpointOptions.defaults().link(false);
@@ -118,6 +165,10 @@ class WrongBackupTest {
             store.checkpoint(backup.path, copy);
         }
         try (Stave store = stale.open()) {
+            if (overtakesAndMerges) {
+                stale.fill(store, "other");
+                store.merge();
+            }
             IllegalArgumentException refusal =
                     assertThrows(IllegalArgumentException.class, () -> store.checkpoint(backup.path, copy));
             assertContains("rolled back", refusal.getMessage());

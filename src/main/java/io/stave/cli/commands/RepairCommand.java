@@ -25,6 +25,7 @@ import io.stave.engine.repair.HintRebuild;
 import io.stave.engine.repair.KeyRecord;
 import io.stave.engine.repair.Repair;
 import io.stave.engine.repair.RepairPlan;
+import io.stave.engine.segments.StoreFiles;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -217,6 +218,9 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
         Style style = printer.style();
         if (found.isEmpty()) {
             printer.line(style.good(style.tick()) + " nothing to repair: the MANIFEST and all segments are intact");
+            if (hasBlobs()) {
+                printer.line("A repair does not read blobs; 'stave verify' checks them.");
+            }
             return;
         }
         if (found.manifest() != null) {
@@ -271,6 +275,11 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
         } else if (usesQuarantine(found)) {
             printer.line("the damaged files would be copied to " + quarantine);
         }
+    }
+
+    private boolean hasBlobs() {
+        String[] blobs = store().toFile().list((directory, name) -> StoreFiles.isBlob(name));
+        return blobs != null && blobs.length > 0;
     }
 
     /** Rebuilding a missing MANIFEST usually sets no file aside. */

@@ -62,6 +62,8 @@ public record Anomaly(
     /** What is expected of a file whose header is intact but has an unknown format version. */
     static final String SUPPORTED_VERSION = "a format version that this release reads";
 
+    private static final String OPEN_FAILS = "opening the store for writing fails and changes nothing";
+
     private static final String NO_FILE = "no file";
 
     private static final String COPY_AGAIN = "copy the file again, or inspect the original in the store";
@@ -185,10 +187,25 @@ public record Anomaly(
         }
         String recovery = hintGood
                 ? "the store opens normally from the hint; reading a damaged key fails, and merges skip the segment"
-                : "opening the store for writing fails and changes nothing";
+                : OPEN_FAILS;
         String advice = "restore the file from a backup, or " + runRepair(store)
                 + ", which keeps all intact records and lists what is lost; also check the disk";
         return lost(damage, recovery, advice);
+    }
+
+    /** Damage in a segment that is not sealed. A file of that name in a checkpoint is from another fork. */
+    static Anomaly inLog(StoreDirectory store, CorruptionException damage) {
+        String advice = runRepair(store) + ", which keeps all intact records and lists what is lost; no backup has this"
+                + " segment, since it is not sealed; also check the disk";
+        return lost(damage, OPEN_FAILS, advice);
+    }
+
+    /** A segment whose file comes from another fork of the store. */
+    static Anomaly replaced(CorruptionException mismatch, boolean opens) {
+        return lost(
+                mismatch,
+                opens ? "the store opens from the hint, and reads may return the values of the other copy" : OPEN_FAILS,
+                "put the original file back; without one, move this file out of the directory and repair the store");
     }
 
     /** Damage to one or both copies of the dictionary of a compressed segment. */
@@ -238,7 +255,7 @@ public record Anomaly(
         if (String.valueOf(mismatch.getMessage()).endsWith(OrphanFiles.CHECKPOINT_ADVICE)) {
             advice = OrphanFiles.CHECKPOINT_ADVICE;
         }
-        return lost(mismatch, "opening the store for writing fails and changes nothing", advice);
+        return lost(mismatch, OPEN_FAILS, advice);
     }
 
     /** A segment that is listed in the MANIFEST but missing. */

@@ -14,6 +14,7 @@ import io.stave.engine.format.segment.SyncMarkerSearch;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.repair.DictionaryCopies;
+import io.stave.engine.repair.ReplacedSegments;
 import io.stave.engine.segments.SegmentVerifier;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -72,9 +73,14 @@ final class SegmentInspector {
         }
     }
 
-    /** Even with a good hint, an open checks the header and the length of a segment. */
-    private static boolean opens(ListedSegment segment, CorruptionException damage, long length) {
-        return damage.offset() >= SegmentHeader.LENGTH && length >= segment.length();
+    private Anomaly anomaly(ListedSegment listed, CorruptionException damage, long length) throws IOException {
+        if (!listed.isSealed()) {
+            return Anomaly.inLog(directory, damage);
+        }
+        // Even with a good hint, an open checks the header and the length of a segment.
+        boolean opens = hintGood && damage.offset() >= SegmentHeader.LENGTH && length >= listed.length();
+        CorruptionException replaced = ReplacedSegments.find(directory, listed);
+        return replaced == null ? Anomaly.of(directory, damage, opens) : Anomaly.replaced(replaced, opens);
     }
 
     /** Reads the segment. {@code share} is passed through to the result. */
@@ -86,7 +92,7 @@ final class SegmentInspector {
             anomalies.add(
                     segment == null
                             ? Anomaly.standalone(file.name(), e.offset(), e.expected(), e.actual())
-                            : Anomaly.of(directory, e, hintGood && opens(segment, e, length)));
+                            : anomaly(segment, e, length));
         } catch (FormatVersionException e) {
             if (segment != null) {
                 throw e;

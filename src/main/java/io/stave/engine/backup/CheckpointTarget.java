@@ -109,6 +109,9 @@ final class CheckpointTarget implements Closeable {
                 StoreFiles.checkNoDataFiles(directory);
             }
             return null;
+        } catch (CorruptionException e) {
+            String advice = "The damage is in the destination, " + directory.path() + ". Choose a new directory.";
+            throw new CorruptionException(e.file(), e.offset(), e.expected(), e.actual(), advice, e);
         }
     }
 
@@ -138,14 +141,14 @@ final class CheckpointTarget implements Closeable {
      * @param source the store's MANIFEST at or after the checkpoint's point in time
      * @param version the highest sequence at that point
      * @param started the {@link System#nanoTime()} at which the call began
-     * @throws IllegalArgumentException if the existing checkpoint has a different segment with the same id, which means
-     *     that the store was rolled back and has diverged
+     * @throws IllegalArgumentException if the store was rolled back, and has diverged from the existing checkpoint
      * @throws CorruptionException if a segment fails verification
      */
     CheckpointReport fill(CheckpointContent content, Manifest source, long version, FileCopier copier, long started)
             throws IOException {
         List<ListedSegment> segments = content.segments();
         segments.forEach(this::checkSameSegment);
+        checkSameHistory(source);
         deleteAllBut(previous == null ? List.of() : previous.segments());
         mark(StoreFiles.CHECKPOINT);
         int kept = 0;
@@ -173,7 +176,8 @@ final class CheckpointTarget implements Closeable {
             }
             directory.forceNames();
             Manifest next = next(source, segments);
-            ManifestFile.install(directory, copier.hasImage() ? withHistory(next, source, version) : next);
+            ManifestFile.install(
+                    directory, copier.hasImage() || !becomesStore ? withHistory(next, source, version) : next);
         } catch (ForceFailedException e) {
             // Either MANIFEST may be installed, so keep the files of both.
             throw e;
@@ -197,6 +201,16 @@ final class CheckpointTarget implements Closeable {
                 || there.length() != segment.length()
                 || there.digest() != segment.digest()) {
             throw diverged(segment);
+        }
+    }
+
+    /** Detects a rollback after merges have replaced the segments that would reveal it. */
+    private void checkSameHistory(Manifest source) {
+        // A rebuilt MANIFEST has a new secret, and a history that matches no earlier one.
+        if (previous != null
+                && previous.secret().equals(source.secret())
+                && previous.history().divergesFrom(source.history(), previous.lastSealedSequence())) {
+            throw rolledBack("with writes that the store has never had");
         }
     }
 
@@ -270,7 +284,7 @@ final class CheckpointTarget implements Closeable {
                 .withDrops(source.drops());
     }
 
-    /** Adds the source's history, by which an open recognizes the tables of its keydir image (I17). */
+    /** Adds the source's history, by which an open recognizes its keydir image (I17), and an update a rollback. */
     private Manifest withHistory(Manifest next, Manifest source, long version) {
         // A restore copies a whole store, whose newest record a merge may have dropped.
         long last = becomesStore ? Math.max(version, source.history().last()) : version;

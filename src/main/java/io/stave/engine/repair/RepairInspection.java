@@ -65,7 +65,9 @@ final class RepairInspection {
             }
             return RebuildInspection.plan(directory, LogParts.MISSING_FILE);
         }
-        ReplacedSegments.checkStoreIds(directory, manifest);
+        for (ListedSegment segment : manifest.segments()) {
+            ReplacedSegments.checkStoreId(directory, segment);
+        }
         String mismatch = ManifestCheck.mismatch(directory, manifest);
         // During a dry run, a writer may have replaced both the files and the MANIFEST.
         if (mismatch != null && ManifestFile.isCurrent(directory, manifest)) {

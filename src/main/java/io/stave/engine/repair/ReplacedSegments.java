@@ -4,7 +4,6 @@ import io.stave.CorruptionException;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintReader;
 import io.stave.engine.format.manifest.ListedSegment;
-import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.segment.ScanResult;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
@@ -22,24 +21,34 @@ import org.jspecify.annotations.Nullable;
  * Detects sealed segments that were replaced with a file of the same name from another fork of the store, such as one
  * in the wrong backup. Its records have valid checksums, so a repair would keep them as the store's own. Read-only.
  */
-final class ReplacedSegments {
+public final class ReplacedSegments {
 
     private ReplacedSegments() {}
+
+    /** Returns how a sealed segment that has failed verification shows that it is another fork's, or null. */
+    public static @Nullable CorruptionException find(StoreDirectory directory, ListedSegment listed)
+            throws IOException {
+        try {
+            checkStoreId(directory, listed);
+            checkRecords(directory, listed);
+            return null;
+        } catch (CorruptionException e) {
+            return e;
+        }
+    }
 
     /**
      * Rejects a segment of another store, if its hint agrees with the MANIFEST. Without that hint, the MANIFEST may as
      * well be the file that does not belong.
      */
-    static void checkStoreIds(StoreDirectory directory, Manifest manifest) throws IOException {
-        for (ListedSegment listed : manifest.segments()) {
-            try (ReadableFile file = directory.open(SegmentNames.segment(listed.id()))) {
-                SegmentHeader header = intactHeader(file);
-                if (header != null && !header.storeId().equals(listed.storeId()) && hasHint(directory, listed)) {
-                    FileHeader.verifyIdentity(header.encode(), file.name(), listed.storeId(), listed.id());
-                }
-            } catch (NoSuchFileException e) {
-                // The inspection reports it.
+    static void checkStoreId(StoreDirectory directory, ListedSegment listed) throws IOException {
+        try (ReadableFile file = directory.open(SegmentNames.segment(listed.id()))) {
+            SegmentHeader header = intactHeader(file);
+            if (header != null && !header.storeId().equals(listed.storeId()) && hasHint(directory, listed)) {
+                FileHeader.verifyIdentity(header.encode(), file.name(), listed.storeId(), listed.id());
             }
+        } catch (NoSuchFileException e) {
+            // The inspection reports it.
         }
     }
 

@@ -22,11 +22,14 @@ import io.stave.engine.format.hint.HintHeader;
 import io.stave.engine.format.hint.HintReader;
 import io.stave.engine.format.hint.RunWriter;
 import io.stave.engine.format.image.TableFile;
+import io.stave.engine.format.manifest.History;
+import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.WritableFile;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.QuietLog;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
@@ -230,7 +233,7 @@ class CheckpointIdentityTest {
     }
 
     @Test
-    void blobOfTheOtherForkIsReplaced() {
+    void blobOfTheOtherForkIsReplaced() throws IOException {
         open(origin).close();
         SimulatedDirectory target = new SimulatedDirectory();
         for (int fork = 0; fork < 2; fork++) {
@@ -240,6 +243,8 @@ class CheckpointIdentityTest {
                     store.put(key(2), new byte[1000]);
                     store.delete(key(2));
                     store.merge();
+                    // As in a checkpoint of release 0.8, whose history would reveal it too.
+                    ManifestFile.install(target, ManifestFile.read(target).withHistory(History.NONE));
                 }
                 StoreInternals.checkpoint(store, target);
             }

@@ -52,6 +52,16 @@ public record History(List<Epoch> epochs) {
         return epochs.get(index).id;
     }
 
+    /** Whether both histories know which epoch wrote a sequence, and name different ones. */
+    public boolean divergesFrom(History other, long sequence) {
+        return knows(sequence) && other.knows(sequence) && idAt(sequence) != other.idAt(sequence);
+    }
+
+    /** The first epoch of a full history also stands for those that were discarded. */
+    private boolean knows(long sequence) {
+        return idAt(sequence) != UNRECORDED && (epochs.size() < MAX_EPOCHS - 1 || sequence > lastOf(0));
+    }
+
     /** The number of epochs that began after a sequence. */
     public int epochsAfter(long sequence) {
         int count = 0;
