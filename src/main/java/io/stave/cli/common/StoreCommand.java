@@ -13,6 +13,7 @@ import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Text;
+import io.stave.engine.common.Failures;
 import io.stave.engine.common.UnloggedDamage;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.FileErrors;
@@ -157,9 +158,7 @@ public abstract class StoreCommand implements Callable<Integer> {
         if (!String.valueOf(damage.getMessage()).endsWith(ManifestFile.ADVICE)) {
             return damage;
         }
-        String advice = ManifestFile.advice(UserPath.asArgument(path, "STORE"));
-        return new CorruptionException(
-                damage.file(), damage.offset(), damage.expected(), damage.actual(), advice, damage);
+        return Failures.withAdvice(damage, ManifestFile.advice(UserPath.asArgument(path, "STORE")));
     }
 
     /** Opens the store for writing, with background merges disabled. */

@@ -1,5 +1,6 @@
 package io.stave.engine.common;
 
+import io.stave.CorruptionException;
 import io.stave.StaveException;
 import io.stave.StoreFullException;
 import io.stave.StoreIOException;
@@ -9,7 +10,7 @@ import io.stave.engine.io.LockLostException;
 import io.stave.engine.io.NoSpaceException;
 import java.io.IOException;
 
-/** Translates {@link IOException}s from {@code io.stave.engine.io} into the exceptions of the public API. */
+/** Translates low-level failures into the exceptions that a caller of the public API sees. */
 public final class Failures {
 
     private static final String ADVICE =
@@ -33,6 +34,12 @@ public final class Failures {
     /** Translates a failure outside the store, in an operation that cleans up its partial output. */
     public static StaveException translate(String doing, IOException e) {
         return e instanceof NoSpaceException ? new StoreFullException(doing, ADVICE, e) : other(doing, e);
+    }
+
+    /** Returns the same damage with a remedy that fits the caller's situation. */
+    public static CorruptionException withAdvice(CorruptionException damage, String advice) {
+        return new CorruptionException(
+                damage.file(), damage.offset(), damage.expected(), damage.actual(), advice, damage);
     }
 
     private static StoreIOException other(String doing, IOException e) {
