@@ -2,6 +2,7 @@ package io.stave.engine.backup;
 
 import io.stave.CheckpointReport;
 import io.stave.CorruptionException;
+import io.stave.engine.common.Failures;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.format.blob.BlobFile;
 import io.stave.engine.format.blob.BlobReference;
@@ -33,9 +34,9 @@ import org.jspecify.annotations.Nullable;
  * another store.
  *
  * <p>Installing the MANIFEST updates it atomically, so a crash leaves either the old checkpoint or the new one. The
- * {@link StoreFiles#CHECKPOINT} marker is created first, so that segments without a MANIFEST are not mistaken for a
- * store that has lost it. The first open for writing deletes the marker, which turns the directory into a store that
- * can no longer be overwritten.
+ * markers {@link StoreFiles#CHECKPOINT} and {@link StoreFiles#CHECKPOINT_UPDATE} are created first, so that segments
+ * without a MANIFEST are not mistaken for a store or checkpoint that has lost it. The first open for writing deletes
+ * both, which turns the directory into a store that can no longer be overwritten.
  */
 final class CheckpointTarget implements Closeable {
 
@@ -105,14 +106,29 @@ final class CheckpointTarget implements Closeable {
         try {
             return ManifestFile.read(directory);
         } catch (NoSuchFileException e) {
-            if (!directory.exists(StoreFiles.CHECKPOINT)) {
-                StoreFiles.checkNoDataFiles(directory);
-            }
+            checkNothingToLose(directory);
             return null;
         } catch (CorruptionException e) {
-            String advice = "The damage is in the destination, " + directory.path() + ". Choose a new directory.";
-            throw new CorruptionException(e.file(), e.offset(), e.expected(), e.actual(), advice, e);
+            throw inDestination(e, directory);
         }
+    }
+
+    /** Rejects a store or a complete checkpoint that has lost its MANIFEST, since a repair can recover it. */
+    private static void checkNothingToLose(StoreDirectory directory) throws IOException {
+        try {
+            if (!StoreFiles.isUnfinishedCheckpoint(directory)) {
+                StoreFiles.checkNoDataFiles(directory);
+            }
+        } catch (CorruptionException e) {
+            throw inDestination(e, directory);
+        }
+    }
+
+    private static CorruptionException inDestination(CorruptionException damage, StoreDirectory directory) {
+        return Failures.withAdvice(
+                damage,
+                "The damage is in the destination, " + directory.path() + ". Choose a new directory. Nothing was"
+                        + " changed, and 'stave repair' can recover what the destination holds.");
     }
 
     private static void checkIsCheckpointOf(Manifest source, Manifest previous, StoreDirectory directory)
@@ -123,8 +139,8 @@ final class CheckpointTarget implements Closeable {
                             + " holds another store, or a checkpoint of one. Choose a new directory; a restored store needs one too");
         }
         if (!directory.exists(StoreFiles.CHECKPOINT)) {
-            throw new IllegalArgumentException(
-                    directory.path() + " holds a store: a checkpoint that was opened for writing, or restored");
+            throw new IllegalArgumentException(directory.path()
+                    + " holds a store: a checkpoint that was opened for writing, or restored. Choose a new directory");
         }
     }
 

@@ -41,7 +41,7 @@ public final class Restore {
             try {
                 verified = verified(source);
             } catch (CorruptionException e) {
-                throw new CorruptionException(e.file(), e.offset(), e.expected(), e.actual(), SALVAGE_ADVICE, e);
+                throw Failures.withAdvice(e, SALVAGE_ADVICE);
             }
             try (StoreDirectory target = RealDirectory.create(directory)) {
                 return copy(source, verified, target, started);
@@ -82,7 +82,10 @@ public final class Restore {
         try {
             manifest = ManifestFile.read(source);
         } catch (NoSuchFileException e) {
-            throw new StoreIOException(source.path() + " holds no checkpoint: there is no " + ManifestFile.NAME, e);
+            throw new StoreIOException(
+                    source.path() + " holds no checkpoint: there is no " + ManifestFile.NAME
+                            + ". If it has segments, copy the directory and run 'stave repair' on the copy",
+                    e);
         }
         for (ListedSegment segment : manifest.segments()) {
             String name = SegmentNames.segment(segment.id());

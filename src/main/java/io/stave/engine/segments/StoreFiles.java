@@ -20,7 +20,8 @@ public final class StoreFiles {
 
     /**
      * An empty marker file that identifies a checkpoint. With a MANIFEST, the checkpoint is complete and has never been
-     * opened for writing, which deletes the marker. Without one, it is unfinished and may be deleted.
+     * opened for writing, which deletes the marker. Without one, it may be {@linkplain #isUnfinishedCheckpoint
+     * unfinished}.
      */
     public static final String CHECKPOINT = "CHECKPOINT";
 
@@ -37,8 +38,8 @@ public final class StoreFiles {
     public static final String QUARANTINE = "quarantine";
 
     /** For a directory with that marker and no MANIFEST. */
-    private static final String UNFINISHED_ADVICE = "This is a checkpoint that was interrupted, so it lacks data and a"
-            + " repair cannot complete it. Take the checkpoint again, or use an earlier one.";
+    private static final String UNFINISHED_ADVICE = "This is a checkpoint or restore that was interrupted, so it lacks"
+            + " data and a repair cannot complete it. Take the checkpoint again, or repeat the restore.";
 
     /** Every file that a store may create, replace or delete is of one of these kinds. */
     public enum Kind {
@@ -152,6 +153,16 @@ public final class StoreFiles {
                 || name.equals(OLD_KEYDIR)
                 || name.equals(CHECKPOINT)
                 || LEFTOVER.matcher(name).matches();
+    }
+
+    /**
+     * Whether a directory without a MANIFEST holds only what a first checkpoint has left, which the next may delete.
+     * That has segments only while {@link #CHECKPOINT_UPDATE} exists.
+     */
+    public static boolean isUnfinishedCheckpoint(StoreDirectory directory) throws IOException {
+        List<String> names = directory.list();
+        return names.contains(CHECKPOINT)
+                && (names.contains(CHECKPOINT_UPDATE) || names.stream().noneMatch(StoreFiles::isData));
     }
 
     private static boolean isInterruptedCheckpoint(StoreDirectory directory) throws IOException {
