@@ -139,6 +139,29 @@ class RemediesTest {
         restored.assertIntact();
     }
 
+    @Test
+    void salvagingBackupWithoutManifest() throws IOException {
+        Files.delete(backup.path.resolve("MANIFEST"));
+        SampleStore restored = new SampleStore(directory.resolve("restored"));
+        assertContains(
+                "run 'stave repair' on the copy",
+                CommandResult.of("restore", backup.path, restored.path).err());
+
+        Files.createDirectories(restored.path);
+        for (Path file : backup.files("")) {
+            restored.copyIn(file);
+        }
+        restored.run(0, "repair");
+        restored.expected.putAll(backup.expected);
+        restored.assertIntact();
+    }
+
+    @Test
+    void damagedBackupIsRepairedInACopy() throws IOException {
+        backup.damage(".seg", "value of old9");
+        assertContains("copy this checkpoint and run 'stave repair' on the copy", backup.run(3, "verify"));
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void verifyPredictsThatBadHeaderOrLengthFailsTheOpen(boolean header) throws IOException {

@@ -2,6 +2,7 @@ package io.stave.cli;
 
 import static io.stave.cli.SampleStore.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.stave.CheckpointOptions;
@@ -74,12 +75,53 @@ class WrongBackupTest {
         ours.copyIn(theirs);
 
         Map<Path, String> before = ours.image();
-        assertContains("put the original file back", ours.run(3, "verify"));
+        String verified = ours.run(3, "verify");
+        assertContains("put the original file back", verified);
         assertContains("put the original back", ours.run(3, "repair", "--dry-run"));
+        String refusal = ours.run(3, "repair");
+        assertContains("put the original back", refusal);
+        assertFalse((verified + refusal).contains("came from elsewhere"), "the hint confirms the MANIFEST");
+        assertEquals(before, ours.image());
+
+        Files.write(segment, original);
+        ours.assertIntact();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"MANIFEST, THEM", "MANIFEST, THEIR LONGER VALUE", "header, THEM", "header, TH"})
+    void repairRefusesSegmentOfAnotherCopyDespiteOtherDamage(String lost, String theirValue) throws IOException {
+        SampleStore ours = fork("ours", "copy");
+        Path segment = write(ours, "OURS");
+        byte[] original = Files.readAllBytes(segment);
+        byte[] theirs = Files.readAllBytes(write(fork("theirs", "copy"), theirValue));
+        if (lost.equals("header")) {
+            theirs[20] ^= 1;
+        } else {
+            Files.delete(ours.path.resolve(lost));
+        }
+        Files.write(segment, theirs);
+
+        Map<Path, String> before = ours.image();
         assertContains("put the original back", ours.run(3, "repair"));
         assertEquals(before, ours.image());
 
         Files.write(segment, original);
+        ours.run(0, "repair");
+        ours.assertIntact();
+    }
+
+    @Test
+    void hintOfAnotherCopyDoesNotCutTheSegmentShort() throws IOException {
+        SampleStore ours = fork("ours", "copy");
+        write(ours, "OUR LONGER VALUE");
+        Path theirs = write(fork("theirs", "copy"), "THEM");
+        String hint = theirs.getFileName().toString().replace(".seg", ".hint");
+        ours.copyIn(theirs.resolveSibling(hint));
+        Files.delete(ours.path.resolve("MANIFEST"));
+
+        assertContains("If it is the hint that came from elsewhere, delete that", ours.run(3, "repair"));
+        Files.delete(ours.path.resolve(hint));
+        ours.run(0, "repair");
         ours.assertIntact();
     }
 
@@ -106,6 +148,7 @@ class WrongBackupTest {
         write(theirs, "THEM");
         ours.copyIn(theirs.path.resolve("MANIFEST"));
         if (method.equals("copy")) {
+            assertContains("if it is the MANIFEST that came from elsewhere, delete that", ours.run(3, "verify"));
             assertContains("If it is the MANIFEST that came from elsewhere, delete that", ours.run(3, "repair"));
             Files.delete(ours.path.resolve("MANIFEST"));
         }
@@ -136,6 +179,24 @@ class WrongBackupTest {
             CorruptionException refusal = assertThrows(CorruptionException.class, () -> store.checkpoint(backup.path));
             assertContains(backup.path + ". Choose a new directory", refusal.getMessage());
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"checkpoint", "restore"})
+    void backupThatHasLostItsManifestIsNotOverwritten(String command) throws IOException {
+        SampleStore backup = new SampleStore(directory.resolve("backup"));
+        backup.run(0, "checkpoint", origin.path.toString());
+        Files.delete(backup.path.resolve("MANIFEST"));
+        SampleStore other = new SampleStore(directory.resolve("other"));
+        other.fill("other");
+
+        Map<Path, String> before = backup.image();
+        assertContains("in the destination, " + backup.path, backup.run(3, command, other.path.toString()));
+        assertEquals(before, backup.image());
+
+        backup.run(0, "repair");
+        backup.expected.putAll(origin.expected);
+        backup.assertIntact();
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.stave.cli.inspect;
 import io.stave.CorruptionException;
 import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.KeySpaces;
+import io.stave.cli.common.StorePaths;
 import io.stave.cli.common.UserPath;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.ReportPrinter;
@@ -144,7 +145,10 @@ public record Anomaly(
     }
 
     private static String runRepair(StoreDirectory store) {
-        return "run 'stave repair " + UserPath.asArgument(store.path(), "STORE") + "'";
+        // A repair would turn a checkpoint into a store.
+        return StorePaths.isCheckpoint(store.path())
+                ? "copy this checkpoint and run 'stave repair' on the copy"
+                : "run 'stave repair " + UserPath.asArgument(store.path(), "STORE") + "'";
     }
 
     /** A segment without a hint. */
@@ -200,12 +204,18 @@ public record Anomaly(
         return lost(damage, OPEN_FAILS, advice);
     }
 
-    /** A segment whose file comes from another fork of the store. */
-    static Anomaly replaced(CorruptionException mismatch, boolean opens) {
+    /** A segment and a MANIFEST from different forks of the store. A good hint shows that the MANIFEST is right. */
+    static Anomaly replaced(StoreDirectory store, CorruptionException mismatch, boolean hintGood, boolean opens) {
+        String advice =
+                "put the original file back; without one, move this file out of the directory and repair the store";
+        if (!hintGood) {
+            advice = "if it is the MANIFEST that came from elsewhere, delete that and " + runRepair(store)
+                    + "; otherwise " + advice;
+        }
         return lost(
                 mismatch,
                 opens ? "the store opens from the hint, and reads may return the values of the other copy" : OPEN_FAILS,
-                "put the original file back; without one, move this file out of the directory and repair the store");
+                advice);
     }
 
     /** Damage to one or both copies of the dictionary of a compressed segment. */

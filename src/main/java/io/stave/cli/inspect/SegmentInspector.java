@@ -80,7 +80,9 @@ final class SegmentInspector {
         // Even with a good hint, an open checks the header and the length of a segment.
         boolean opens = hintGood && damage.offset() >= SegmentHeader.LENGTH && length >= listed.length();
         CorruptionException replaced = ReplacedSegments.find(directory, listed);
-        return replaced == null ? Anomaly.of(directory, damage, opens) : Anomaly.replaced(replaced, opens);
+        return replaced == null
+                ? Anomaly.of(directory, damage, opens)
+                : Anomaly.replaced(directory, replaced, hintGood, opens);
     }
 
     /** Reads the segment. {@code share} is passed through to the result. */

@@ -45,6 +45,11 @@ record FoundSegment(StoreId storeId, long id, @Nullable SegmentHeader header, lo
         return header == null ? 0 : header.predecessorId();
     }
 
+    /** Returns an entry with the known length and digest, but no sequences. */
+    ListedSegment sealed() {
+        return ListedSegment.sealed(storeId, id, length, digest, 0, 0);
+    }
+
     /** Returns an entry whose length is still to be determined. */
     ListedSegment unsealed() {
         return ListedSegment.active(storeId, id, baseSequence());

@@ -94,7 +94,7 @@ final class RebuildInspection {
      * Reads every segment.
      *
      * @param reason what is wrong with the old MANIFEST
-     * @throws CorruptionException if a segment was renamed or comes from an unrelated store, or if this is an
+     * @throws CorruptionException if a segment was renamed or comes from another store or copy, or if this is an
      *     interrupted checkpoint, whose losses are unknown
      */
     static RepairPlan plan(StoreDirectory directory, String reason) throws IOException {
@@ -247,6 +247,9 @@ final class RebuildInspection {
             return;
         }
         Scanned scanned = scan(segment, part);
+        if (scanned.damage != null && segment.isSealed()) {
+            ReplacedSegments.checkAgainstHint(directory, segment.sealed());
+        }
         Salvage salvage = new Salvage(directory, NO_CEILING, scanned.entry, scanned.end);
         long lastSequence = Math.max(seen.max(), lastDropSequence);
         SequenceSet duplicates = new SequenceSet();
@@ -280,9 +283,8 @@ final class RebuildInspection {
     }
 
     private Damage missing(FoundSegment segment) throws IOException {
-        ListedSegment entry =
-                ListedSegment.sealed(segment.storeId(), segment.id(), segment.length(), segment.digest(), 0, 0);
-        return RepairInspection.salvage(directory, NO_CEILING, entry, segment.length(), LogParts.MISSING_FILE);
+        return RepairInspection.salvage(
+                directory, NO_CEILING, segment.sealed(), segment.length(), LogParts.MISSING_FILE);
     }
 
     /** {@code entry} is complete only if there is no {@code damage}. {@code end} is as for {@link Salvage}. */

@@ -1,6 +1,7 @@
 package io.stave.engine.repair;
 
 import io.stave.CorruptionException;
+import io.stave.engine.common.Failures;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.hint.HintReader;
@@ -207,7 +208,7 @@ final class RepairInspection {
             SegmentVerifier.scan(file, segment, record -> blobs[0] |= record.kind() == RecordKind.BLOB);
             return blobs[0];
         } catch (CorruptionException e) {
-            throw new CorruptionException(name, e.offset(), e.expected(), e.actual(), ADVICE, e);
+            throw Failures.withAdvice(e, ADVICE);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.stave.engine.repair;
 
 import io.stave.CorruptionException;
+import io.stave.engine.common.Failures;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintReader;
 import io.stave.engine.format.manifest.ListedSegment;
@@ -22,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * in the wrong backup. Its records have valid checksums, so a repair would keep them as the store's own. Read-only.
  */
 public final class ReplacedSegments {
+
+    private static final String SEGMENT_ADVICE =
+            "Move that file out of the directory, and put the original back if you have it.";
 
     private ReplacedSegments() {}
 
@@ -45,39 +49,56 @@ public final class ReplacedSegments {
         try (ReadableFile file = directory.open(SegmentNames.segment(listed.id()))) {
             SegmentHeader header = intactHeader(file);
             if (header != null && !header.storeId().equals(listed.storeId()) && hasHint(directory, listed)) {
-                FileHeader.verifyIdentity(header.encode(), file.name(), listed.storeId(), listed.id());
+                SegmentHeader.read(file, listed.storeId(), listed.id()); // throws
             }
+        } catch (CorruptionException e) {
+            throw Failures.withAdvice(e, SEGMENT_ADVICE);
         } catch (NoSuchFileException e) {
             // The inspection reports it.
         }
     }
 
-    /**
-     * Rejects a segment that has failed verification, if its intact records contradict the MANIFEST or the hint. A copy
-     * of a directory keeps the store id, so only the records tell its later segments apart.
-     */
+    /** Rejects a segment that has failed verification, if its intact records contradict the MANIFEST or the hint. */
     static void checkRecords(StoreDirectory directory, ListedSegment listed) throws IOException {
+        if (hasOtherRecords(directory, listed)) {
+            String advice = hasHint(directory, listed) ? SEGMENT_ADVICE : FileHeader.FOREIGN_FILE_ADVICE;
+            throw otherRecords(listed, "the MANIFEST", advice);
+        }
+    }
+
+    /** The same for a store without a MANIFEST, where the hint may as well be the file that does not belong. */
+    static void checkAgainstHint(StoreDirectory directory, ListedSegment found) throws IOException {
+        if (hasHint(directory, found) && hasOtherRecords(directory, found)) {
+            throw otherRecords(
+                    found,
+                    "its hint",
+                    SEGMENT_ADVICE + " If it is the hint that came from elsewhere, delete that and repair again.");
+        }
+    }
+
+    /** A copy of a directory keeps the store id, so only the records tell its later segments apart. */
+    private static boolean hasOtherRecords(StoreDirectory directory, ListedSegment listed) throws IOException {
         try (ReadableFile file = directory.open(SegmentNames.segment(listed.id()))) {
-            SegmentHeader header = intactHeader(file);
-            if (header == null || !header.storeId().equals(listed.storeId()) || header.segmentId() != listed.id()) {
-                return;
-            }
+            // The checksum of a record covers both ids, so the file's own header may be damaged.
+            SegmentHeader expected = new SegmentHeader(listed.storeId(), listed.id(), 0, 0);
             BitSet starts = new BitSet();
             ScanResult intact = new SegmentScanner()
-                    .scan(file, header, listed.length(), false, record -> starts.set(bit(record.offset())));
-            if (intact.end() == listed.length()
+                    .scan(file, expected, listed.length(), false, record -> starts.set(bit(record.offset())));
+            return intact.end() == listed.length()
                     ? intact.digest() != listed.digest()
-                    : hintDisagrees(directory, listed, starts, intact.end())) {
-                throw new CorruptionException(
-                        file.name(),
-                        SegmentHeader.LENGTH,
-                        "the records that the MANIFEST describes",
-                        "other intact records, a file of another copy of this store",
-                        FileHeader.FOREIGN_FILE_ADVICE);
-            }
+                    : hintDisagrees(directory, listed, starts, intact.end());
         } catch (NoSuchFileException e) {
-            // The inspection reports it.
+            return false; // the inspection reports it
         }
+    }
+
+    private static CorruptionException otherRecords(ListedSegment listed, String describedBy, String advice) {
+        return new CorruptionException(
+                SegmentNames.segment(listed.id()),
+                SegmentHeader.LENGTH,
+                "the records that " + describedBy + " describes",
+                "other intact records, a file of another copy of this store",
+                advice);
     }
 
     private static @Nullable SegmentHeader intactHeader(ReadableFile file) throws IOException {
