@@ -1,10 +1,13 @@
 package io.stave.server.replica;
 
 import io.stave.CheckpointReport;
+import io.stave.CorruptionException;
 import io.stave.Stave;
 import io.stave.engine.io.RealDirectory;
+import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
@@ -13,23 +16,37 @@ import java.nio.file.Path;
  */
 final class RollingCheckpoint {
 
+    private static final String MANIFEST = "MANIFEST";
+
     private RollingCheckpoint() {}
 
-    /** Updates the checkpoint, or recreates it if the store has since been replaced by a snapshot or a backup. */
+    /**
+     * Updates the checkpoint. Recreates it if it has lost its MANIFEST, or if the store has since been replaced by a
+     * snapshot or a backup.
+     */
     static CheckpointReport take(Stave store, Path into) {
         try {
             return store.checkpoint(into);
-        } catch (IllegalArgumentException e) {
-            try (RealDirectory directory = RealDirectory.open(into)) {
-                // Without a MANIFEST the files count as leftovers. A checkpoint that has been turned into a store is
-                // kept.
-                if (!directory.exists("CHECKPOINT") || !directory.delete("MANIFEST")) {
-                    throw e;
-                }
-            } catch (IOException failure) {
-                throw new UncheckedIOException(failure);
+        } catch (IllegalArgumentException | CorruptionException e) {
+            // Keep a checkpoint that has been turned into a store, and the last good one of a damaged store.
+            if (!Files.exists(into.resolve(StoreFiles.CHECKPOINT))
+                    || (e instanceof CorruptionException && Files.exists(into.resolve(MANIFEST)))) {
+                throw e;
             }
+            markUnfinished(into);
             return store.checkpoint(into);
+        }
+    }
+
+    /** Makes the files count as leftovers, which the next checkpoint deletes. */
+    private static void markUnfinished(Path checkpoint) {
+        try (RealDirectory directory = RealDirectory.open(checkpoint)) {
+            if (!directory.exists(StoreFiles.CHECKPOINT_UPDATE)) {
+                directory.create(StoreFiles.CHECKPOINT_UPDATE).close();
+            }
+            directory.delete(MANIFEST);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }
