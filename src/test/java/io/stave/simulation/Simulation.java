@@ -3,7 +3,9 @@ package io.stave.simulation;
 import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.engine.format.compression.Dictionary;
+import io.stave.engine.io.TransferBuffers;
 import io.stave.engine.lock.Platform;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** One run: a store, the parties that use it, and the model that they are compared with. */
@@ -70,7 +73,7 @@ final class Simulation {
     }
 
     static Result run(Scenario scenario) {
-        Dictionary.requireLibrary("The simulation", Path.of("")); // or the first run would take more locks
+        initializeSharedState();
         Simulation run = new Simulation(scenario);
         Throwable failure;
         try (LoggedBugs bugs = new LoggedBugs(run)) {
@@ -78,6 +81,17 @@ final class Simulation {
         }
         Milestone.ofThreads(run.scheduler.threadNames()).forEach(run::reach);
         return new Result(failure, run.log, run.reached, run.hardware.trace(), run.calls, run.scheduler.nanos());
+    }
+
+    /** Otherwise a run would take more locks if it is the first in its JVM to need the library or another buffer. */
+    private static void initializeSharedState() {
+        Dictionary.requireLibrary("The simulation", Path.of(""));
+        for (TransferBuffers pool : List.of(TransferBuffers.SHARED, TransferBuffers.LONG)) {
+            Stream.generate(pool::acquire)
+                    .takeWhile(ByteBuffer::isDirect)
+                    .toList()
+                    .forEach(pool::release);
+        }
     }
 
     private void execute(LoggedBugs bugs) {

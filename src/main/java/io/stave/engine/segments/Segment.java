@@ -463,6 +463,17 @@ public final class Segment implements SegmentSource {
                 maxSequence());
     }
 
+    /** Equality is identity. This hash gives sets of segments the same order in each run of a simulation. */
+    @Override
+    public int hashCode() {
+        return Long.hashCode(id);
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return this == other;
+    }
+
     @Override
     public String toString() {
         return name + " " + state + " " + length + " bytes";
