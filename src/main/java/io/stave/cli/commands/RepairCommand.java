@@ -331,7 +331,7 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
                             + printer.style()
                                     .dim("  version " + key.version()
                                             + (key.tombstone()
-                                                    ? ", a tombstone"
+                                                    ? ", a tombstone: the deletion holds"
                                                     : ": lost, unless it was overwritten since")));
         }
         if (keys.size() > MAX_KEYS_SHOWN) {

@@ -143,7 +143,8 @@ final class RebuildWarnings {
                     + " stores, which is expected only after a restore");
         }
         if (directory.exists(StoreFiles.CHECKPOINT)) {
-            warnings.add("the directory is marked as a checkpoint. If that was interrupted, it lacks segments");
+            warnings.add("the directory is marked as a checkpoint. If that was interrupted or copied in part,"
+                    + " it lacks segments, and may have lost far more keys than are listed");
         }
         return List.copyOf(warnings);
     }
