@@ -10,11 +10,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.Changes;
 import io.stave.ChangesLostException;
 import io.stave.CheckpointOptions;
+import io.stave.CorruptionException;
 import io.stave.SegmentStats;
 import io.stave.Stave;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
@@ -70,6 +72,32 @@ class ManifestRepairTest {
 
         assertContains("Take the checkpoint again", new SampleStore(backup).run(3, "repair"));
         assertFalse(Files.exists(backup.resolve("MANIFEST")));
+        assertContains("Take the checkpoint again", restoreRefusal());
+    }
+
+    private String restoreRefusal() {
+        Path restored = backup.resolveSibling("restored");
+        return assertThrows(CorruptionException.class, () -> Stave.restore(backup, restored))
+                .getMessage();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void interruptedUpdateIsRecoveredFromItsMarker(boolean missing) throws IOException {
+        checkpointAndWrite();
+        SampleStore interrupted = new SampleStore(backup);
+        Path marker = Files.copy(backup.resolve("MANIFEST"), backup.resolve("CHECKPOINT.tmp"));
+        Path damaged = interrupted.damage("MANIFEST", "STAVEHIS");
+        String advice = "Copy its file CHECKPOINT.tmp to MANIFEST";
+        if (missing) {
+            Files.delete(damaged);
+            assertContains(advice, interrupted.run(3, "verify"));
+            assertContains(advice, restoreRefusal());
+        }
+        assertContains(advice, interrupted.run(3, "repair"));
+
+        Files.copy(marker, damaged, StandardCopyOption.REPLACE_EXISTING);
+        interrupted.run(0, "verify");
     }
 
     @Test

@@ -13,7 +13,7 @@ import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.ReadOnlyDirectory;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
-import io.stave.engine.segments.StoreFiles;
+import io.stave.engine.segments.CheckpointMarkers;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -56,7 +56,7 @@ public final class StoreView implements AutoCloseable {
             return new StoreView(directory, ManifestFile.read(directory));
         } catch (NoSuchFileException e) {
             try (directory) {
-                StoreFiles.checkNoInterruptedCheckpoint(directory);
+                CheckpointMarkers.checkNotInterrupted(directory, "no file");
             }
             throw new CorruptionException(
                     ManifestFile.NAME,

@@ -15,6 +15,7 @@ import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.ForceFailedException;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
+import io.stave.engine.segments.CheckpointMarkers;
 import io.stave.engine.segments.SegmentVerifier;
 import io.stave.engine.segments.StoreFiles;
 import io.stave.engine.segments.StoreLock;
@@ -33,10 +34,10 @@ import org.jspecify.annotations.Nullable;
  * The destination directory of a checkpoint. A checkpoint is a store with its own id whose segments were written by
  * another store.
  *
- * <p>Installing the MANIFEST updates it atomically, so a crash leaves either the old checkpoint or the new one. The
- * markers {@link StoreFiles#CHECKPOINT} and {@link StoreFiles#CHECKPOINT_UPDATE} are created first, so that segments
- * without a MANIFEST are not mistaken for a store or checkpoint that has lost it. The first open for writing deletes
- * both, which turns the directory into a store that can no longer be overwritten.
+ * <p>Installing the MANIFEST updates it atomically, so a crash leaves either the old checkpoint or the new one. The two
+ * {@link CheckpointMarkers} are created first, so that segments without a MANIFEST are not mistaken for a store or
+ * checkpoint that has lost it. The first open for writing deletes both, which turns the directory into a store that can
+ * no longer be overwritten.
  */
 final class CheckpointTarget implements Closeable {
 
@@ -116,7 +117,7 @@ final class CheckpointTarget implements Closeable {
     /** Rejects a store or a complete checkpoint that has lost its MANIFEST, since a repair can recover it. */
     private static void checkNothingToLose(StoreDirectory directory) throws IOException {
         try {
-            if (!StoreFiles.isUnfinishedCheckpoint(directory)) {
+            if (!CheckpointMarkers.isReplaceable(directory)) {
                 StoreFiles.checkNoDataFiles(directory);
             }
         } catch (CorruptionException e) {
@@ -166,11 +167,10 @@ final class CheckpointTarget implements Closeable {
         segments.forEach(this::checkSameSegment);
         checkSameHistory(source);
         deleteAllBut(previous == null ? List.of() : previous.segments());
-        mark(StoreFiles.CHECKPOINT);
         int kept = 0;
+        Manifest installed;
         try {
-            mark(StoreFiles.CHECKPOINT_UPDATE);
-            directory.forceNames();
+            CheckpointMarkers.mark(directory, previous);
             // The filters of the old hints are wrong if a repair has given the source a new secret.
             boolean sameSecret = previous == null || previous.secret().equals(source.secret());
             for (ListedSegment segment : segments) {
@@ -192,8 +192,8 @@ final class CheckpointTarget implements Closeable {
             }
             directory.forceNames();
             Manifest next = next(source, segments);
-            ManifestFile.install(
-                    directory, copier.hasImage() || !becomesStore ? withHistory(next, source, version) : next);
+            installed = copier.hasImage() || !becomesStore ? withHistory(next, source, version) : next;
+            ManifestFile.install(directory, installed);
         } catch (ForceFailedException e) {
             // Either MANIFEST may be installed, so keep the files of both.
             throw e;
@@ -201,14 +201,8 @@ final class CheckpointTarget implements Closeable {
             discard(e);
             throw e;
         }
-        finish(content, copier);
+        finish(installed, content, copier);
         return copier.report(version, content, kept, started);
-    }
-
-    private void mark(String marker) throws IOException {
-        if (!directory.exists(marker)) {
-            directory.create(marker).close();
-        }
     }
 
     private void checkSameSegment(ListedSegment segment) {
@@ -350,8 +344,13 @@ final class CheckpointTarget implements Closeable {
      * Deletes files that the new MANIFEST does not list; on failure, the next checkpoint or open does it. Adds the
      * keydir image only now, so that it takes no space from the data.
      */
-    private void finish(CheckpointContent content, FileCopier copier) {
+    private void finish(Manifest installed, CheckpointContent content, FileCopier copier) {
         try {
+            if (previous != null
+                    && previous.segments().stream()
+                            .anyMatch(old -> installed.segment(old.id()).isEmpty())) {
+                CheckpointMarkers.mark(directory, installed); // the previous checkpoint is about to lose files
+            }
             copier.transferImage();
             deleteAllBut(content.segments());
             deleteBlobsBut(content.blobs());

@@ -16,6 +16,7 @@ import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.lock.Platform;
+import io.stave.engine.segments.CheckpointMarkers;
 import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.SegmentVerifier;
 import java.io.IOException;
@@ -37,6 +38,9 @@ public final class Restore {
         String doing = "restoring " + checkpoint + " to " + directory;
         try (StoreDirectory source = ReadOnlyDirectory.open(checkpoint)) {
             long started = Platform.nanoTime();
+            if (!source.exists(ManifestFile.NAME)) {
+                CheckpointMarkers.checkNotInterrupted(source, "no file");
+            }
             Verified verified;
             try {
                 verified = verified(source);

@@ -21,7 +21,6 @@ import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.MergedFile;
-import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -94,11 +93,9 @@ final class RebuildInspection {
      * Reads every segment.
      *
      * @param reason what is wrong with the old MANIFEST
-     * @throws CorruptionException if a segment was renamed or comes from another store or copy, or if this is an
-     *     interrupted checkpoint, whose losses are unknown
+     * @throws CorruptionException if a segment was renamed or comes from another store or copy
      */
     static RepairPlan plan(StoreDirectory directory, String reason) throws IOException {
-        StoreFiles.checkNoInterruptedCheckpoint(directory);
         RepairPlan plan =
                 new RebuildInspection(directory, SegmentDiscovery.of(directory).withNewestList()).plan(reason);
         return plan.with(Losses.find(directory, plan, Set.of()));

@@ -13,6 +13,7 @@ import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.segments.CheckpointMarkers;
 import io.stave.engine.segments.SegmentHint;
 import io.stave.engine.segments.SegmentVerifier;
 import java.io.IOException;
@@ -52,18 +53,21 @@ final class RepairInspection {
     /**
      * Builds a repair plan.
      *
-     * @throws CorruptionException if a segment was renamed or comes from another store
+     * @throws CorruptionException if a segment was renamed or comes from another store, or if this is an interrupted
+     *     checkpoint without a usable MANIFEST
      */
     static RepairPlan plan(StoreDirectory directory) throws IOException {
         Manifest manifest;
         try {
             manifest = ManifestFile.read(directory);
         } catch (CorruptionException e) {
+            CheckpointMarkers.checkNotInterrupted(directory, "a damaged one");
             return RebuildInspection.plan(directory, describe(e));
         } catch (NoSuchFileException e) {
             if (SegmentDiscovery.of(directory).lastId() == 0) {
                 throw e;
             }
+            CheckpointMarkers.checkNotInterrupted(directory, "no file");
             return RebuildInspection.plan(directory, LogParts.MISSING_FILE);
         }
         for (ListedSegment segment : manifest.segments()) {

@@ -20,14 +20,13 @@ public final class StoreFiles {
 
     /**
      * An empty marker file that identifies a checkpoint. With a MANIFEST, the checkpoint is complete and has never been
-     * opened for writing, which deletes the marker. Without one, it may be {@linkplain #isUnfinishedCheckpoint
-     * unfinished}.
+     * opened for writing, which deletes the marker. Without one, see {@link CheckpointMarkers}.
      */
     public static final String CHECKPOINT = "CHECKPOINT";
 
     /**
-     * An empty marker file that exists while a checkpoint is written. It distinguishes the unlisted files of an
-     * interrupted update from those of a store over which a checkpoint was copied (I16).
+     * A marker file that exists while a checkpoint is written. It distinguishes the unlisted files of an interrupted
+     * update from those of a store over which a checkpoint was copied (I16).
      */
     public static final String CHECKPOINT_UPDATE = "CHECKPOINT.tmp";
 
@@ -36,10 +35,6 @@ public final class StoreFiles {
 
     /** The subdirectory in which a repair keeps the files that it replaces. */
     public static final String QUARANTINE = "quarantine";
-
-    /** For a directory with that marker and no MANIFEST. */
-    private static final String UNFINISHED_ADVICE = "This is a checkpoint or restore that was interrupted, so it lacks"
-            + " data and a repair cannot complete it. Take the checkpoint again, or repeat the restore.";
 
     /** Every file that a store may create, replace or delete is of one of these kinds. */
     public enum Kind {
@@ -117,14 +112,13 @@ public final class StoreFiles {
         List<String> names = directory.list();
         for (String name : names) {
             if (isData(name) || BlobNames.parseBlob(name).isPresent() || name.equals(CHECKPOINT)) {
+                CheckpointMarkers.checkNotInterrupted(directory, "no file");
                 throw new CorruptionException(
                         ManifestFile.NAME,
                         0,
                         "a manifest, because the directory holds " + name,
                         "no file",
-                        isInterruptedCheckpoint(directory) || name.equals(CHECKPOINT)
-                                ? UNFINISHED_ADVICE
-                                : ManifestFile.ADVICE);
+                        name.equals(CHECKPOINT) ? CheckpointMarkers.UNFINISHED_ADVICE : ManifestFile.ADVICE);
             }
         }
     }
@@ -150,29 +144,9 @@ public final class StoreFiles {
                 || name.equals(ManifestFile.TEMPORARY_NAME)
                 || name.equals(MergedFile.TEMPORARY_NAME)
                 || name.equals(CHECKPOINT_UPDATE)
+                || name.equals(CHECKPOINT_UPDATE + TEMPORARY_SUFFIX)
                 || name.equals(OLD_KEYDIR)
                 || name.equals(CHECKPOINT)
                 || LEFTOVER.matcher(name).matches();
-    }
-
-    /**
-     * Whether a directory without a MANIFEST holds only what a first checkpoint has left, which the next may delete.
-     * That has segments only while {@link #CHECKPOINT_UPDATE} exists.
-     */
-    public static boolean isUnfinishedCheckpoint(StoreDirectory directory) throws IOException {
-        List<String> names = directory.list();
-        return names.contains(CHECKPOINT)
-                && (names.contains(CHECKPOINT_UPDATE) || names.stream().noneMatch(StoreFiles::isData));
-    }
-
-    private static boolean isInterruptedCheckpoint(StoreDirectory directory) throws IOException {
-        return directory.exists(CHECKPOINT_UPDATE) && !directory.exists(ManifestFile.NAME);
-    }
-
-    /** Throws {@link CorruptionException} if the directory holds a first checkpoint that was not finished. */
-    public static void checkNoInterruptedCheckpoint(StoreDirectory directory) throws IOException {
-        if (isInterruptedCheckpoint(directory)) {
-            throw new CorruptionException(ManifestFile.NAME, 0, "a manifest", "no file", UNFINISHED_ADVICE);
-        }
     }
 }

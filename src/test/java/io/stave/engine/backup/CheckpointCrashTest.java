@@ -1,6 +1,7 @@
 package io.stave.engine.backup;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -13,7 +14,10 @@ import io.stave.engine.io.CrashState;
 import io.stave.engine.io.CrashStates;
 import io.stave.engine.io.Replay;
 import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.segments.CheckpointMarkers;
+import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -101,6 +105,7 @@ class CheckpointCrashTest extends CheckpointStores {
                     Map<String, String> content = content(after);
                     assertTrue(content.equals(before) || content.equals(now), crashCase);
                     found[content.equals(before) ? 0 : 1]++;
+                    assertSurvivesLossOfManifest(copyOf(after), List.of(before, now), crashCase);
                     if ((found[0] + found[1]) % AGAIN == 0) {
                         checkpoint(after);
                         assertEquals(now, content(after), crashCase);
@@ -111,6 +116,16 @@ class CheckpointCrashTest extends CheckpointStores {
                 }
             }
             assertTrue(found[0] > 100 / STEP && found[1] > 10 / STEP, found[0] + " before, " + found[1] + " after");
+        }
+    }
+
+    private static void assertSurvivesLossOfManifest(
+            SimulatedDirectory crashed, List<Map<String, String>> expected, String crashCase) throws IOException {
+        crashed.delete(ManifestFile.NAME);
+        assertFalse(CheckpointMarkers.isReplaceable(crashed), crashCase);
+        if (crashed.exists(StoreFiles.CHECKPOINT_UPDATE)) {
+            copyMarkerToManifest(crashed);
+            assertTrue(expected.contains(content(crashed)), crashCase);
         }
     }
 

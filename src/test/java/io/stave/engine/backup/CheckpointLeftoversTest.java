@@ -17,6 +17,8 @@ import io.stave.engine.support.GateDirectory.FileOp;
 import java.io.IOException;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests that files left by a crashed or failed checkpoint block no later operation. */
 class CheckpointLeftoversTest extends CheckpointStores {
@@ -57,6 +59,29 @@ class CheckpointLeftoversTest extends CheckpointStores {
         SimulatedDirectory crashed = before(FileOp.RENAME, ManifestFile.TEMPORARY_NAME, store, target);
         assertTrue(crashed.list().contains(io.stave.engine.format.segment.SegmentNames.segment(ceiling + 1)));
         assertEquals(then, content(crashed));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"RENAME, MANIFEST.tmp, false", "DELETE, .seg, true"})
+    void interruptedUpdateThatLosesItsManifestStaysRecoverable(FileOp next, String file, boolean installed)
+            throws IOException {
+        write(0, 8);
+        checkpoint(target);
+        Map<String, String> then = content(target);
+        write(2, 20);
+        store.merge();
+        SimulatedDirectory crashed = before(next, file, store, target);
+        crashed.delete(ManifestFile.NAME);
+
+        assertThrows(CorruptionException.class, () -> checkpoint(crashed));
+        String message = assertThrows(CorruptionException.class, () -> open(copyOf(crashed)))
+                .getMessage();
+        assertTrue(message.contains("Copy its file CHECKPOINT.tmp to MANIFEST"), message);
+
+        copyMarkerToManifest(crashed);
+        assertEquals(installed ? content(store) : then, content(crashed));
+        checkpoint(crashed);
+        assertEquals(content(store), content(crashed));
     }
 
     /** The store was itself restored, and has merged away the segments it was restored from. */

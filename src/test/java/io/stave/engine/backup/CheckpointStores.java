@@ -11,12 +11,17 @@ import io.stave.Stave;
 import io.stave.engine.Engine;
 import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.StoreInternals;
+import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.io.WritableFile;
 import io.stave.engine.model.Keys;
+import io.stave.engine.segments.StoreFiles;
 import io.stave.engine.support.Silence;
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -105,7 +110,14 @@ abstract class CheckpointStores {
         return copyOf(directory);
     }
 
-    static long segments(SimulatedDirectory directory) throws java.io.IOException {
+    /** Follows the advice for an interrupted update that has lost its MANIFEST. */
+    static void copyMarkerToManifest(SimulatedDirectory directory) throws IOException {
+        try (WritableFile manifest = directory.create(ManifestFile.NAME)) {
+            manifest.write(ByteBuffer.wrap(directory.content(StoreFiles.CHECKPOINT_UPDATE)), 0);
+        }
+    }
+
+    static long segments(SimulatedDirectory directory) throws IOException {
         return directory.list().stream()
                 .filter(name -> SegmentNames.parse(name).isPresent())
                 .count();

@@ -58,6 +58,13 @@ class RollingCheckpointTest {
     }
 
     @Test
+    void interruptedUpdateWithoutManifestIsRecreated() throws IOException {
+        Files.move(checkpoint.resolve("MANIFEST"), checkpoint.resolve("CHECKPOINT.tmp"));
+        putAndTake("store", "second");
+        assertCheckpointHas("second");
+    }
+
+    @Test
     void checkpointThatHasBecomeAStoreIsKept() {
         Stave.open(checkpoint).close();
         assertThrows(IllegalArgumentException.class, () -> putAndTake("store", "second"));
