@@ -91,9 +91,9 @@ class ManifestRepairTest {
         String advice = "Copy its file CHECKPOINT.tmp to MANIFEST";
         if (missing) {
             Files.delete(damaged);
-            assertContains(advice, interrupted.run(3, "verify"));
             assertContains(advice, restoreRefusal());
         }
+        assertContains(advice, interrupted.run(3, "verify"));
         assertContains(advice, interrupted.run(3, "repair"));
 
         Files.copy(marker, damaged, StandardCopyOption.REPLACE_EXISTING);

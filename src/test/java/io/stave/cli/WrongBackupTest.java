@@ -237,4 +237,39 @@ class WrongBackupTest {
         backup.expected.putAll(origin.expected);
         backup.assertIntact();
     }
+
+    @ParameterizedTest
+    @CsvSource({"false, false", "false, true", "true, false"})
+    void rebuiltStoreUpdatesItsCheckpointUnlessItHasLostTheNewestSegment(boolean lost, boolean merges)
+            throws IOException {
+        SampleStore backup = new SampleStore(directory.resolve("backup"));
+        CheckpointOptions copy = CheckpointOptions.defaults().link(false);
+        try (Stave store = origin.open()) {
+            origin.put(store, "newer", "value");
+            store.checkpoint(backup.path, copy);
+        }
+        backup.expected.putAll(origin.expected);
+        Files.delete(origin.path.resolve("MANIFEST"));
+        for (String suffix : lost ? List.of(".seg", ".hint") : List.<String>of()) {
+            List<Path> files = backup.files(suffix);
+            Files.delete(origin.path.resolve(files.get(files.size() - 1).getFileName()));
+        }
+        origin.run(0, "repair");
+
+        try (Stave store = origin.open()) {
+            origin.put(store, "newer", "after the repair");
+            if (merges) {
+                store.merge();
+            }
+            if (lost) {
+                IllegalArgumentException refusal =
+                        assertThrows(IllegalArgumentException.class, () -> store.checkpoint(backup.path, copy));
+                assertContains("may have lost together with its MANIFEST", refusal.getMessage());
+            } else {
+                store.checkpoint(backup.path, copy);
+                backup.expected.putAll(origin.expected);
+            }
+        }
+        backup.assertIntact();
+    }
 }

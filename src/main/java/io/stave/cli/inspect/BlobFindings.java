@@ -69,7 +69,8 @@ public record BlobFindings(
             lines.add(
                     style.dim(
                             Units.counted(orphans, "file") + " of " + Units.bytes(orphanBytes)
-                                    + " that no live record refers to: dropped, left by a crash, or just written. 'stave merge' deletes those that are not needed"));
+                                    + " that no live record refers to: dropped, left by a crash, or just written."
+                                    + " 'stave merge' deletes those that a store does not need; a checkpoint's next update does the same"));
         }
         if (!found.uploads().isEmpty()) {
             long arrived =

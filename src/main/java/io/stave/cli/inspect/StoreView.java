@@ -56,7 +56,7 @@ public final class StoreView implements AutoCloseable {
             return new StoreView(directory, ManifestFile.read(directory));
         } catch (NoSuchFileException e) {
             try (directory) {
-                CheckpointMarkers.checkNotInterrupted(directory, "no file");
+                CheckpointMarkers.checkNotInterrupted(directory);
             }
             throw new CorruptionException(
                     ManifestFile.NAME,
@@ -65,7 +65,9 @@ public final class StoreView implements AutoCloseable {
                     "no file",
                     ManifestFile.advice(UserPath.asArgument(store, "STORE")));
         } catch (CorruptionException e) {
-            directory.close();
+            try (directory) {
+                CheckpointMarkers.checkNotInterrupted(directory, e);
+            }
             throw StoreCommand.withDirectory(e, store);
         } catch (IOException | RuntimeException e) {
             directory.close();

@@ -7,6 +7,7 @@ import io.stave.engine.common.StoreLog;
 import io.stave.engine.format.blob.BlobFile;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.hint.HintFile;
+import io.stave.engine.format.manifest.History;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
@@ -129,7 +130,7 @@ final class CheckpointTarget implements Closeable {
         return Failures.withAdvice(
                 damage,
                 "The damage is in the destination, " + directory.path() + ". Choose a new directory. Nothing was"
-                        + " changed, and 'stave repair' can recover what the destination holds.");
+                        + " changed, and 'stave verify' shows how to recover what the destination holds.");
     }
 
     private static void checkIsCheckpointOf(Manifest source, Manifest previous, StoreDirectory directory)
@@ -166,6 +167,10 @@ final class CheckpointTarget implements Closeable {
         List<ListedSegment> segments = content.segments();
         segments.forEach(this::checkSameSegment);
         checkSameHistory(source);
+        if (previous != null) {
+            checkSurvivedRebuild(previous, source, segments);
+            CheckpointMarkers.advance(directory, previous); // an interrupted update may have installed it
+        }
         deleteAllBut(previous == null ? List.of() : previous.segments());
         int kept = 0;
         Manifest installed;
@@ -221,6 +226,23 @@ final class CheckpointTarget implements Closeable {
                 && previous.secret().equals(source.secret())
                 && previous.history().divergesFrom(source.history(), previous.lastSealedSequence())) {
             throw rolledBack("with writes that the store has never had");
+        }
+    }
+
+    /**
+     * Detects that the newest segments were lost together with the MANIFEST. The versions do not show it, since they
+     * jump ahead when the MANIFEST is rebuilt. Its first epoch ends at that jump.
+     */
+    private void checkSurvivedRebuild(Manifest checkpoint, Manifest source, List<ListedSegment> segments) {
+        List<History.Epoch> epochs = source.history().epochs();
+        long version = checkpoint.lastSealedSequence();
+        if (version == 0 || epochs.isEmpty() || checkpoint.secret().equals(source.secret())) {
+            return;
+        }
+        long jump = epochs.get(0).last();
+        if (segments.stream().noneMatch(segment -> segment.maxSequence() >= version && segment.minSequence() <= jump)) {
+            throw new IllegalArgumentException(directory.path() + " holds a checkpoint of version " + version
+                    + ", which the store may have lost together with its MANIFEST. Choose a new directory");
         }
     }
 
@@ -346,11 +368,7 @@ final class CheckpointTarget implements Closeable {
      */
     private void finish(Manifest installed, CheckpointContent content, FileCopier copier) {
         try {
-            if (previous != null
-                    && previous.segments().stream()
-                            .anyMatch(old -> installed.segment(old.id()).isEmpty())) {
-                CheckpointMarkers.mark(directory, installed); // the previous checkpoint is about to lose files
-            }
+            CheckpointMarkers.advance(directory, installed);
             copier.transferImage();
             deleteAllBut(content.segments());
             deleteBlobsBut(content.blobs());

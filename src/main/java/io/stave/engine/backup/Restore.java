@@ -39,7 +39,7 @@ public final class Restore {
         try (StoreDirectory source = ReadOnlyDirectory.open(checkpoint)) {
             long started = Platform.nanoTime();
             if (!source.exists(ManifestFile.NAME)) {
-                CheckpointMarkers.checkNotInterrupted(source, "no file");
+                CheckpointMarkers.checkNotInterrupted(source);
             }
             Verified verified;
             try {

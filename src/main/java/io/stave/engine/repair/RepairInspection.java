@@ -61,13 +61,13 @@ final class RepairInspection {
         try {
             manifest = ManifestFile.read(directory);
         } catch (CorruptionException e) {
-            CheckpointMarkers.checkNotInterrupted(directory, "a damaged one");
+            CheckpointMarkers.checkNotInterrupted(directory, e);
             return RebuildInspection.plan(directory, describe(e));
         } catch (NoSuchFileException e) {
             if (SegmentDiscovery.of(directory).lastId() == 0) {
                 throw e;
             }
-            CheckpointMarkers.checkNotInterrupted(directory, "no file");
+            CheckpointMarkers.checkNotInterrupted(directory);
             return RebuildInspection.plan(directory, LogParts.MISSING_FILE);
         }
         for (ListedSegment segment : manifest.segments()) {

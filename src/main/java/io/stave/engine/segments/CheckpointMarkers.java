@@ -1,13 +1,18 @@
 package io.stave.engine.segments;
 
 import io.stave.CorruptionException;
+import io.stave.engine.common.Failures;
+import io.stave.engine.common.StoreLog;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +29,7 @@ public final class CheckpointMarkers {
 
     private static final String UPDATE_ADVICE = "This is a checkpoint whose update was interrupted, and a repair would"
             + " mix the old and the new one. Copy its file " + StoreFiles.CHECKPOINT_UPDATE + " to " + ManifestFile.NAME
-            + ", which makes it a complete checkpoint again.";
+            + ", which makes it a complete checkpoint again, possibly the old one.";
 
     private CheckpointMarkers() {}
 
@@ -40,6 +45,21 @@ public final class CheckpointMarkers {
             directory.forceNames();
         } else {
             ManifestFile.install(directory, complete, StoreFiles.CHECKPOINT_UPDATE);
+        }
+    }
+
+    /** Prepares for the deletion of the segments that {@code installed} does not list. */
+    public static void advance(StoreDirectory directory, Manifest installed) throws IOException {
+        Manifest copy = readCopy(directory);
+        if (copy != null
+                && copy.segments().stream()
+                        .anyMatch(old -> installed.segment(old.id()).isEmpty())) {
+            try {
+                mark(directory, installed);
+            } catch (NoSpaceException e) {
+                // Only the deletion can make room. A copy that has lost segments is never recommended.
+                new StoreLog(directory.path()).debug("could not write " + StoreFiles.CHECKPOINT_UPDATE, e);
+            }
         }
     }
 
@@ -66,17 +86,23 @@ public final class CheckpointMarkers {
     }
 
     /**
-     * Checks that a repair could rebuild a missing or damaged MANIFEST.
+     * Checks that a repair could rebuild a missing MANIFEST.
      *
-     * @param found what is there instead of a MANIFEST
      * @throws CorruptionException if the directory holds an interrupted checkpoint or restore
      */
-    public static void checkNotInterrupted(StoreDirectory directory, String found) throws IOException {
-        if (marksFirstCheckpoint(directory) && !directory.exists(ManifestFile.NAME)) {
-            throw new CorruptionException(ManifestFile.NAME, 0, "a manifest", found, UNFINISHED_ADVICE);
+    public static void checkNotInterrupted(StoreDirectory directory) throws IOException {
+        if (marksFirstCheckpoint(directory)) {
+            throw new CorruptionException(ManifestFile.NAME, 0, "a manifest", "no file", UNFINISHED_ADVICE);
         }
-        if (directory.exists(StoreFiles.CHECKPOINT) && hasCopyOfManifest(directory)) {
-            throw new CorruptionException(ManifestFile.NAME, 0, "a manifest", found, UPDATE_ADVICE);
+        if (hasUsableCopy(directory)) {
+            throw new CorruptionException(ManifestFile.NAME, 0, "a manifest", "no file", UPDATE_ADVICE);
+        }
+    }
+
+    /** Like {@link #checkNotInterrupted(StoreDirectory)}, for a MANIFEST with this damage. */
+    public static void checkNotInterrupted(StoreDirectory directory, CorruptionException damage) throws IOException {
+        if (hasUsableCopy(directory)) {
+            throw Failures.withAdvice(damage, UPDATE_ADVICE);
         }
     }
 
@@ -88,12 +114,19 @@ public final class CheckpointMarkers {
         }
     }
 
-    private static boolean hasCopyOfManifest(StoreDirectory directory) throws IOException {
+    private static boolean hasUsableCopy(StoreDirectory directory) throws IOException {
+        Manifest copy = readCopy(directory);
+        Set<String> names = Set.copyOf(directory.list());
+        return copy != null
+                && names.contains(StoreFiles.CHECKPOINT)
+                && copy.segments().stream().allMatch(segment -> names.contains(SegmentNames.segment(segment.id())));
+    }
+
+    private static @Nullable Manifest readCopy(StoreDirectory directory) throws IOException {
         try {
-            Manifest unused = ManifestFile.read(directory, StoreFiles.CHECKPOINT_UPDATE);
-            return true;
+            return ManifestFile.read(directory, StoreFiles.CHECKPOINT_UPDATE);
         } catch (NoSuchFileException | CorruptionException e) {
-            return false;
+            return null;
         }
     }
 }

@@ -112,7 +112,7 @@ public final class StoreFiles {
         List<String> names = directory.list();
         for (String name : names) {
             if (isData(name) || BlobNames.parseBlob(name).isPresent() || name.equals(CHECKPOINT)) {
-                CheckpointMarkers.checkNotInterrupted(directory, "no file");
+                CheckpointMarkers.checkNotInterrupted(directory);
                 throw new CorruptionException(
                         ManifestFile.NAME,
                         0,

@@ -1,6 +1,7 @@
 package io.stave.engine.backup;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -10,8 +11,10 @@ import io.stave.Stave;
 import io.stave.StoreFailedException;
 import io.stave.engine.StoreInternals;
 import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.segments.ManifestEditor;
+import io.stave.engine.segments.StoreFiles;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.FileOp;
 import java.io.IOException;
@@ -57,7 +60,7 @@ class CheckpointLeftoversTest extends CheckpointStores {
         long ceiling = ManifestFile.read(target).segmentIdCeiling();
         write(0, 6 * (int) ManifestEditor.SEGMENT_ID_BLOCK);
         SimulatedDirectory crashed = before(FileOp.RENAME, ManifestFile.TEMPORARY_NAME, store, target);
-        assertTrue(crashed.list().contains(io.stave.engine.format.segment.SegmentNames.segment(ceiling + 1)));
+        assertTrue(crashed.list().contains(SegmentNames.segment(ceiling + 1)));
         assertEquals(then, content(crashed));
     }
 
@@ -82,6 +85,44 @@ class CheckpointLeftoversTest extends CheckpointStores {
         assertEquals(installed ? content(store) : then, content(crashed));
         checkpoint(crashed);
         assertEquals(content(store), content(crashed));
+    }
+
+    /** Returns a target whose update has installed the new MANIFEST, but still marks the old checkpoint. */
+    private SimulatedDirectory crashedAfterInstalling() throws IOException {
+        write(0, 8);
+        checkpoint(target);
+        byte[] old = target.content(ManifestFile.NAME);
+        write(2, 20);
+        store.merge();
+        SimulatedDirectory crashed = before(FileOp.DELETE, ".hint", store, target);
+        crashed.damage(StoreFiles.CHECKPOINT_UPDATE, old);
+        return crashed;
+    }
+
+    @Test
+    void interruptedRetryOfAnUpdateStaysRecoverable() throws IOException {
+        SimulatedDirectory crashed = before(FileOp.DELETE, "2.seg", store, crashedAfterInstalling());
+        crashed.delete(ManifestFile.NAME);
+        copyMarkerToManifest(crashed);
+        assertEquals(content(store), content(crashed));
+    }
+
+    @Test
+    void retryOfAnUpdateMakesRoomOnAFullDisk() throws IOException {
+        SimulatedDirectory crashed = crashedAfterInstalling();
+        crashed.capacity(crashed.used());
+        checkpoint(crashed);
+        assertEquals(content(store), content(crashed));
+    }
+
+    @Test
+    void markerThatListsADeletedSegmentIsNotRecommended() throws IOException {
+        SimulatedDirectory crashed = crashedAfterInstalling();
+        assertTrue(crashed.delete(SegmentNames.segment(1)));
+        crashed.delete(ManifestFile.NAME);
+        String message =
+                assertThrows(CorruptionException.class, () -> open(crashed)).getMessage();
+        assertFalse(message.contains(StoreFiles.CHECKPOINT_UPDATE), message);
     }
 
     /** The store was itself restored, and has merged away the segments it was restored from. */
