@@ -479,7 +479,7 @@ public final class Merger {
     private void markEvaluated(List<Segment> evaluated) {
         for (Segment segment : evaluated) {
             long dead = segments.list().stream()
-                    .filter(other -> !other.equals(segment) && other.minSequence() < segment.maxSequence())
+                    .filter(other -> other != segment && other.minSequence() < segment.maxSequence())
                     .filter(other -> !other.damaged())
                     .mapToLong(Segment::deadBytes)
                     .sum();

@@ -470,11 +470,6 @@ public final class Segment implements SegmentSource {
     }
 
     @Override
-    public boolean equals(@Nullable Object other) {
-        return this == other;
-    }
-
-    @Override
     public String toString() {
         return name + " " + state + " " + length + " bytes";
     }
