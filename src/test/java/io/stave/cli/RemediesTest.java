@@ -231,7 +231,8 @@ class RemediesTest {
                 "restore into a new directory",
                 CommandResult.of("restore", backup.path, sample.path).err());
         Files.delete(sample.path.resolve("MANIFEST"));
-        assertContains("stave repair", sample.run(3, "restore", backup.path.toString()));
+        assertContains("stave verify", sample.run(3, "restore", backup.path.toString()));
+        assertContains("stave repair", sample.run(3, "verify"));
         sample.run(0, "repair");
         sample.assertIntact();
 
