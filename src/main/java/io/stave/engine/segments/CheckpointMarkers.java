@@ -63,13 +63,6 @@ public final class CheckpointMarkers {
         }
     }
 
-    /** Gives up a checkpoint, so that the next one of any store replaces its files. */
-    public static void discard(StoreDirectory directory) throws IOException {
-        directory.delete(StoreFiles.CHECKPOINT_UPDATE);
-        mark(directory, null);
-        directory.delete(ManifestFile.NAME);
-    }
-
     private static void createEmpty(StoreDirectory directory, String name) throws IOException {
         if (!directory.exists(name)) {
             directory.create(name).close();

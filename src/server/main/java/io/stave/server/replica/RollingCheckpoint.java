@@ -3,9 +3,7 @@ package io.stave.server.replica;
 import io.stave.CheckpointReport;
 import io.stave.CorruptionException;
 import io.stave.Stave;
-import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.RealDirectory;
-import io.stave.engine.segments.CheckpointMarkers;
 import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -17,6 +15,8 @@ import java.nio.file.Path;
  * taking a new one.
  */
 final class RollingCheckpoint {
+
+    private static final String MANIFEST = "MANIFEST";
 
     private RollingCheckpoint() {}
 
@@ -30,17 +30,20 @@ final class RollingCheckpoint {
         } catch (IllegalArgumentException | CorruptionException e) {
             // Keep a checkpoint that has been turned into a store, and the last good one of a damaged store.
             if (!Files.exists(into.resolve(StoreFiles.CHECKPOINT))
-                    || (e instanceof CorruptionException && Files.exists(into.resolve(ManifestFile.NAME)))) {
+                    || (e instanceof CorruptionException && Files.exists(into.resolve(MANIFEST)))) {
                 throw e;
             }
-            discard(into);
+            markUnfinished(into);
             return store.checkpoint(into);
         }
     }
 
-    private static void discard(Path checkpoint) {
+    /** Makes the files count as leftovers, which the next checkpoint deletes. */
+    private static void markUnfinished(Path checkpoint) {
         try (RealDirectory directory = RealDirectory.open(checkpoint)) {
-            CheckpointMarkers.discard(directory);
+            directory.delete(StoreFiles.CHECKPOINT_UPDATE); // only an empty one marks a first checkpoint
+            directory.create(StoreFiles.CHECKPOINT_UPDATE).close();
+            directory.delete(MANIFEST);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
