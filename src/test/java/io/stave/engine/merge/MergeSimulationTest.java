@@ -37,6 +37,15 @@ class MergeSimulationTest {
         return simulation.run(2 * KEYS, put -> 0);
     }
 
+    /**
+     * Returns the steady state at 80% of the saturated rate. The first puts may still find the store at its full mark.
+     */
+    private static Phase slowDown(MergeSimulation simulation, Phase full) {
+        IntToLongFunction schedule = put -> put * full.interval() * 5 / 4;
+        simulation.run(KEYS / 2, schedule);
+        return simulation.run(2 * KEYS, schedule);
+    }
+
     private static void check(boolean holds, String expected, Phase phase) {
         assertTrue(holds, () -> expected + ", seed " + SEED + ": " + phase);
     }
@@ -49,7 +58,7 @@ class MergeSimulationTest {
             check(full.unevenness() < 1.4, "no oscillation", full);
             check(full.copies() < 0.65 && full.maxSpace() < 1.85, "garbage floats up to the full mark", full);
 
-            Phase paced = simulation.run(2 * KEYS, put -> put * full.interval() * 5 / 4);
+            Phase paced = slowDown(simulation, full);
             check(paced.waited() < 0.01 && paced.unevenness() < 1.05, "no stall at 80% of capacity", paced);
 
             int burst = KEYS / 8;
@@ -69,7 +78,7 @@ class MergeSimulationTest {
         try (MergeSimulation simulation = open(DEFAULT.deadRatio(0.23), Disk.SLOW, false)) {
             Phase full = saturate(simulation);
             check(full.unevenness() < 1.4 && full.maxSpace() < 1.45, "steady and small", full);
-            Phase paced = simulation.run(2 * KEYS, put -> put * full.interval() * 5 / 4);
+            Phase paced = slowDown(simulation, full);
             check(paced.waited() < 0.01, "no stall at 80% of capacity", paced);
         }
     }
@@ -79,7 +88,7 @@ class MergeSimulationTest {
         try (MergeSimulation simulation = open(DEFAULT.bytesPerSecond(2_000_000), Disk.FAST, true)) {
             Phase full = saturate(simulation);
             check(full.waited() > 0.5 && full.unevenness() < 1.4 && full.maxSpace() < 1.85, "evenly throttled", full);
-            Phase paced = simulation.run(2 * KEYS, put -> put * full.interval() * 5 / 4);
+            Phase paced = slowDown(simulation, full);
             check(paced.waited() < 0.01, "no stall at 80% of capacity", paced);
         }
     }
