@@ -966,7 +966,8 @@ public interface Stave extends StaveReader {
      * @param directory the destination, which is created if missing
      * @return the contents of the checkpoint and the work done
      * @throws IllegalArgumentException if the directory holds a different store, a store that has been written to, or a
-     *     checkpoint that is newer than this store or from which its history has diverged
+     *     checkpoint that is newer than this store or from which its history has diverged. Also if a repair has rebuilt
+     *     this store's MANIFEST since that checkpoint, and the update would delete one of its segments
      * @throws ForeignStoreException if {@code directory} holds a RocksDB or LevelDB database; nothing was changed
      * @throws StoreLockedException if {@code directory} is open for writing
      * @throws StoreFullException if the destination runs out of space; the files written so far are deleted

@@ -321,11 +321,15 @@ class ManifestRepairTest {
         sample.fill("new");
         Files.delete(manifest);
         assertFalse(sample.run(3, "repair", "--dry-run").contains("are missing"));
-        Files.delete(sample.files(".seg").get(index));
+        Path lost = sample.files(".seg").get(index);
+        Path next = sample.files(".seg").get(index + 1);
+        Files.delete(lost);
         Files.delete(sample.files(".hint").get(index));
+        String report = sample.run(0, "repair");
         assertContains(
-                "are missing: the one before " + sample.files(".seg").get(index).getFileName(),
-                sample.run(0, "repair"));
+                "are missing: " + (lastOfItsOpen ? "the one before " + next.getFileName() : lost.getFileName()),
+                report);
+        assertContains("take the next checkpoint in a new directory", report);
     }
 
     /** A merge has deleted the input with the tombstone, but not the one with the put. */

@@ -239,9 +239,8 @@ class WrongBackupTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"false, false", "false, true", "true, false"})
-    void rebuiltStoreUpdatesItsCheckpointUnlessItHasLostTheNewestSegment(boolean lost, boolean merges)
-            throws IOException {
+    @CsvSource({"0, false", "0, true", "1, false", "1, true"})
+    void rebuiltStoreDoesNotReplaceTheOnlyCopyOfASegment(int newerSegments, boolean merges) throws IOException {
         SampleStore backup = new SampleStore(directory.resolve("backup"));
         CheckpointOptions copy = CheckpointOptions.defaults().link(false);
         try (Stave store = origin.open()) {
@@ -250,25 +249,21 @@ class WrongBackupTest {
         }
         backup.expected.putAll(origin.expected);
         Files.delete(origin.path.resolve("MANIFEST"));
-        for (String suffix : lost ? List.of(".seg", ".hint") : List.<String>of()) {
+        for (String suffix : List.of(".seg", ".hint")) {
             List<Path> files = backup.files(suffix);
-            Files.delete(origin.path.resolve(files.get(files.size() - 1).getFileName()));
+            Files.delete(origin.path.resolve(
+                    files.get(files.size() - 1 - newerSegments).getFileName()));
         }
         origin.run(0, "repair");
 
         try (Stave store = origin.open()) {
-            origin.put(store, "newer", "after the repair");
+            origin.put(store, "old0", "after the repair");
             if (merges) {
                 store.merge();
             }
-            if (lost) {
-                IllegalArgumentException refusal =
-                        assertThrows(IllegalArgumentException.class, () -> store.checkpoint(backup.path, copy));
-                assertContains("may have lost together with its MANIFEST", refusal.getMessage());
-            } else {
-                store.checkpoint(backup.path, copy);
-                backup.expected.putAll(origin.expected);
-            }
+            IllegalArgumentException refusal =
+                    assertThrows(IllegalArgumentException.class, () -> store.checkpoint(backup.path, copy));
+            assertContains("merged or lost together with its MANIFEST", refusal.getMessage());
         }
         backup.assertIntact();
     }

@@ -7,7 +7,6 @@ import io.stave.engine.common.StoreLog;
 import io.stave.engine.format.blob.BlobFile;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.hint.HintFile;
-import io.stave.engine.format.manifest.History;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
@@ -159,16 +158,16 @@ final class CheckpointTarget implements Closeable {
      * @param source the store's MANIFEST at or after the checkpoint's point in time
      * @param version the highest sequence at that point
      * @param started the {@link System#nanoTime()} at which the call began
-     * @throws IllegalArgumentException if the store was rolled back, and has diverged from the existing checkpoint
+     * @throws IllegalArgumentException if the store has diverged from the existing checkpoint, or may have lost part of
+     *     it
      * @throws CorruptionException if a segment fails verification
      */
     CheckpointReport fill(CheckpointContent content, Manifest source, long version, FileCopier copier, long started)
             throws IOException {
         List<ListedSegment> segments = content.segments();
         segments.forEach(this::checkSameSegment);
-        checkSameHistory(source);
         if (previous != null) {
-            checkSurvivedRebuild(previous, source, segments);
+            checkSameHistory(previous, source, segments);
             CheckpointMarkers.advance(directory, previous); // an interrupted update may have installed it
         }
         deleteAllBut(previous == null ? List.of() : previous.segments());
@@ -219,30 +218,27 @@ final class CheckpointTarget implements Closeable {
         }
     }
 
-    /** Detects a rollback after merges have replaced the segments that would reveal it. */
-    private void checkSameHistory(Manifest source) {
-        // A rebuilt MANIFEST has a new secret, and a history that matches no earlier one.
-        if (previous != null
-                && previous.secret().equals(source.secret())
-                && previous.history().divergesFrom(source.history(), previous.lastSealedSequence())) {
+    /** Detects a rollback, or a loss, after merges have replaced the segments that would reveal it. */
+    private void checkSameHistory(Manifest checkpoint, Manifest source, List<ListedSegment> segments) {
+        if (!checkpoint.secret().equals(source.secret())) {
+            checkNothingIsRemoved(checkpoint, segments);
+        } else if (checkpoint.history().divergesFrom(source.history(), checkpoint.lastSealedSequence())) {
             throw rolledBack("with writes that the store has never had");
         }
     }
 
     /**
-     * Detects that the newest segments were lost together with the MANIFEST. The versions do not show it, since they
-     * jump ahead when the MANIFEST is rebuilt. Its first epoch ends at that jump.
+     * A rebuilt MANIFEST has a new secret, and a history that matches no earlier one. Nothing then tells a segment that
+     * was merged from one that was lost with the MANIFEST, of which the checkpoint may have the only copy.
      */
-    private void checkSurvivedRebuild(Manifest checkpoint, Manifest source, List<ListedSegment> segments) {
-        List<History.Epoch> epochs = source.history().epochs();
-        long version = checkpoint.lastSealedSequence();
-        if (version == 0 || epochs.isEmpty() || checkpoint.secret().equals(source.secret())) {
-            return;
-        }
-        long jump = epochs.get(0).last();
-        if (segments.stream().noneMatch(segment -> segment.maxSequence() >= version && segment.minSequence() <= jump)) {
-            throw new IllegalArgumentException(directory.path() + " holds a checkpoint of version " + version
-                    + ", which the store may have lost together with its MANIFEST. Choose a new directory");
+    private void checkNothingIsRemoved(Manifest checkpoint, List<ListedSegment> segments) {
+        Set<Long> ids = segments.stream().map(ListedSegment::id).collect(Collectors.toSet());
+        for (ListedSegment segment : checkpoint.segments()) {
+            if (!ids.contains(segment.id())) {
+                throw new IllegalArgumentException(directory.path() + " holds a checkpoint with "
+                        + SegmentNames.segment(segment.id()) + ", which the store has either merged or lost together"
+                        + " with its MANIFEST. Keep this checkpoint, and choose a new directory");
+            }
         }
     }
 

@@ -47,8 +47,11 @@ final class RebuildWarnings {
                 gaps.clear(); // presumably its inputs
             }
         } else if (segment.isLog() && followsGap(segment, lastSequence)) {
-            long id = segment.predecessorId() == 0 ? segment.id() - 1 : segment.predecessorId();
-            gaps.add(new LostDrops.Missing(id, "the one before " + segment.name()));
+            long id = segment.predecessorId();
+            gaps.add(
+                    id == 0
+                            ? new LostDrops.Missing(segment.id() - 1, "the one before " + segment.name())
+                            : new LostDrops.Missing(id, SegmentNames.segment(id)));
         }
     }
 
