@@ -12,7 +12,7 @@
 
   <groupId>io.stave</groupId>
   <artifactId>stave-parent</artifactId>
-  <version>0.9.0</version>
+  <version>0.10.0-SNAPSHOT</version>
   <packaging>pom</packaging>
 
   <name>Stave (all builds)</name>

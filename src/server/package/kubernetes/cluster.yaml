@@ -60,7 +60,7 @@ spec:
                 matchLabels: {app: stave}
       containers:
         - name: stave
-          image: stave:0.9.0
+          image: stave:0.10.0-SNAPSHOT
           command:
             - bash
             - -ec
