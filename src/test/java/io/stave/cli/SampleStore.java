@@ -13,7 +13,16 @@ import io.stave.Durability;
 import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.Stave;
+import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.manifest.Stamp;
+import io.stave.engine.io.FileHeader;
+import io.stave.engine.io.RealDirectory;
+import io.stave.engine.io.StoreDirectory;
 import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -89,15 +98,49 @@ final class SampleStore {
 
     /** Flips a bit in the first file of a kind that contains the text, and returns that file. */
     Path damage(String suffix, String text) throws IOException {
+        Path file = fileWith(suffix, text);
+        try (RandomAccessFile content = new RandomAccessFile(file.toFile(), "rw")) { // in place, since it may be mapped
+            content.seek(Files.readString(file, ISO_8859_1).indexOf(text));
+            content.write(text.charAt(0) ^ 1);
+        }
+        return file;
+    }
+
+    Path fileWith(String suffix, String text) throws IOException {
         for (Path file : files(suffix)) {
-            int at = Files.readString(file, ISO_8859_1).indexOf(text);
-            if (at >= 0) {
-                byte[] content = Files.readAllBytes(file);
-                content[at] ^= 1;
-                return Files.write(file, content);
+            if (Files.readString(file, ISO_8859_1).contains(text)) {
+                return file;
             }
         }
         throw new AssertionError("no file contains " + text);
+    }
+
+    /** Copies the files to a sibling directory. */
+    SampleStore copy(String name) throws IOException {
+        SampleStore copy = new SampleStore(Files.createDirectory(path.resolveSibling(name)));
+        copy.expected.putAll(expected);
+        for (Path file : files("")) {
+            copy.copyIn(file);
+        }
+        return copy;
+    }
+
+    /** Gives the closed store the MANIFEST and the random nonces that release 0.9 would have written. */
+    void downgrade() throws IOException {
+        for (Path segment : files(".seg")) {
+            byte[] content = Files.readAllBytes(segment);
+            ByteBuffer header = ByteBuffer.wrap(content).order(ByteOrder.LITTLE_ENDIAN);
+            FileHeader.writeChecksum(header.putInt(FileHeader.FIELDS_OFFSET + 20, 0));
+            Files.write(segment, content);
+        }
+        try (StoreDirectory directory = RealDirectory.open(path)) {
+            Manifest manifest = ManifestFile.read(directory);
+            ManifestFile.install(
+                    directory,
+                    manifest.withSegments(manifest.segments().stream()
+                            .map(segment -> segment.withStamp(Stamp.NONE))
+                            .toList()));
+        }
     }
 
     void copyIn(Path file) throws IOException {

@@ -40,16 +40,12 @@ class WrongBackupTest {
     }
 
     private SampleStore fork(String name, String method) throws IOException {
+        if (method.equals("copy")) {
+            return origin.copy(name);
+        }
         SampleStore fork = new SampleStore(directory.resolve(name));
         fork.expected.putAll(origin.expected);
-        if (method.equals("restore")) {
-            Stave.restore(origin.path, fork.path);
-        } else {
-            Files.createDirectory(fork.path);
-            for (Path file : origin.files("")) {
-                fork.copyIn(file);
-            }
-        }
+        Stave.restore(origin.path, fork.path);
         return fork;
     }
 

@@ -15,6 +15,7 @@ import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.repair.DictionaryCopies;
 import io.stave.engine.repair.ReplacedSegments;
+import io.stave.engine.segments.SegmentIdentity;
 import io.stave.engine.segments.SegmentVerifier;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -74,12 +75,12 @@ final class SegmentInspector {
     }
 
     private Anomaly anomaly(ListedSegment listed, CorruptionException damage, long length) throws IOException {
-        if (!listed.isSealed()) {
+        CorruptionException replaced = ReplacedSegments.find(directory, listed);
+        if (!listed.isSealed() && replaced == null) {
             return Anomaly.inLog(directory, damage);
         }
         // Even with a good hint, an open checks the header and the length of a segment.
         boolean opens = hintGood && damage.offset() >= SegmentHeader.LENGTH && length >= listed.length();
-        CorruptionException replaced = ReplacedSegments.find(directory, listed);
         return replaced == null
                 ? Anomaly.of(directory, damage, opens)
                 : Anomaly.replaced(directory, replaced, hintGood, opens);
@@ -130,8 +131,7 @@ final class SegmentInspector {
     }
 
     private void read(ReadableFile file) throws IOException {
-        SegmentHeader read =
-                segment == null ? SegmentHeader.read(file) : SegmentHeader.read(file, segment.storeId(), segment.id());
+        SegmentHeader read = segment == null ? SegmentHeader.read(file) : SegmentIdentity.header(file, segment);
         header = new SegmentFindings.Header(
                 read.storeId().toString(),
                 read.segmentId(),

@@ -309,7 +309,8 @@ public final class Checkpoints {
                             segment.digest(),
                             segment.minSequence(),
                             segment.maxSequence())
-                    .with(segment.compression()));
+                    .with(segment.compression())
+                    .withStamp(segment.stamp()));
         }
         return listed;
     }

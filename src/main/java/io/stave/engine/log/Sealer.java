@@ -196,11 +196,12 @@ public final class Sealer {
     private static ListedSegment entry(SegmentAppender appender) {
         Segment segment = appender.segment();
         return ListedSegment.sealed(
-                segment.storeId(),
-                segment.id(),
-                segment.length(),
-                appender.digest().value(),
-                segment.minSequence(),
-                segment.maxSequence());
+                        segment.storeId(),
+                        segment.id(),
+                        segment.length(),
+                        appender.digest().value(),
+                        segment.minSequence(),
+                        segment.maxSequence())
+                .withStamp(segment.stamp());
     }
 }

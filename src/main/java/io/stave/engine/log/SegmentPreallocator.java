@@ -170,11 +170,17 @@ final class SegmentPreallocator {
     private SegmentAppender create(long predecessor, long baseSequence, long capacity) throws IOException {
         long id = manifestEditor.newFileId();
         SegmentHeader header = new SegmentHeader(
-                manifestEditor.storeId(), id, baseSequence, predecessor, false, manifestEditor.allowsDrops());
+                manifestEditor.storeId(),
+                id,
+                baseSequence,
+                predecessor,
+                false,
+                manifestEditor.allowsDrops(),
+                directory.newNonce());
         SegmentAppender created = SegmentAppender.create(directory, header, capacity, retire, worker);
         try {
             directory.forceNames();
-            manifestEditor.addActive(id, baseSequence);
+            manifestEditor.addActive(header);
         } catch (IOException | RuntimeException e) {
             abandon(created, e);
             throw e;

@@ -1,14 +1,19 @@
 package io.stave.engine.merge;
 
 import io.stave.CorruptionException;
+import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.SegmentWalk;
+import io.stave.engine.io.FileHeader;
 import io.stave.engine.io.FileWindow;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.segments.SegmentIdentity;
 import java.io.Closeable;
 import java.io.IOException;
+import java.util.HashSet;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +25,7 @@ final class InputReader implements Closeable {
     private final MergeContext context;
     private final MergeProgress progress;
     private final SegmentWalk walk = new SegmentWalk();
+    private final Set<Segment> identified = new HashSet<>();
     private @Nullable Segment current;
     private @Nullable ReadableFile file;
 
@@ -45,6 +51,7 @@ final class InputReader implements Closeable {
             if (!input.equals(current)) {
                 close();
                 file = context.store().directory.open(input.name());
+                checkIdentity(input, file);
                 walk.open(file, input, offset, input.length());
                 current = input;
             }
@@ -63,6 +70,20 @@ final class InputReader implements Closeable {
                             e);
             throw new UnmergeableSegmentException(input, false);
         }
+    }
+
+    /** The outputs get their own digests, so nothing could expose another copy's records afterwards (I21). */
+    private void checkIdentity(Segment input, ReadableFile opened) throws IOException {
+        ListedSegment listed = input.listed();
+        if (identified.add(input)
+                && SegmentIdentity.isOfAnotherCopy(context.store().directory, opened, listed, this::scanned)) {
+            throw SegmentIdentity.ofAnotherCopy(listed, "the MANIFEST", FileHeader.FOREIGN_FILE_ADVICE);
+        }
+    }
+
+    private void scanned(RecordCursor record) {
+        progress.moved(record.length());
+        progress.advance(0); // lets a close cancel the scan
     }
 
     /** The unmasked checksum of the record that was returned last. */

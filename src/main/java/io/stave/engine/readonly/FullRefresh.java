@@ -10,7 +10,6 @@ import io.stave.engine.format.image.KeydirImage;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.segment.ScanResult;
-import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.ReadableFile;
@@ -21,6 +20,7 @@ import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.recovery.Recovery;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.segments.SegmentIdentity;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -160,7 +160,7 @@ final class FullRefresh {
 
     private UnsealedSegment unsealed(ListedSegment listed) throws IOException {
         try (ReadableFile file = directory.open(SegmentNames.segment(listed.id()))) {
-            return new UnsealedSegment(SegmentHeader.read(file, listed.storeId(), listed.id()));
+            return new UnsealedSegment(SegmentIdentity.header(file, listed));
         }
     }
 

@@ -5,7 +5,6 @@ import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.RetentionState;
 import io.stave.engine.format.segment.ScanResult;
-import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.ReadableFile;
@@ -15,6 +14,7 @@ import io.stave.engine.read.ReadPath;
 import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.segments.SegmentIdentity;
 import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -188,7 +188,7 @@ final class IncrementalRefresh {
                 unsealedSegments.add(known);
             } else if (!entry.isSealed()) {
                 try (ReadableFile file = directory.open(SegmentNames.segment(entry.id()))) {
-                    unsealedSegments.add(new UnsealedSegment(SegmentHeader.read(file, entry.storeId(), entry.id())));
+                    unsealedSegments.add(new UnsealedSegment(SegmentIdentity.header(file, entry)));
                 }
             }
         }

@@ -2,13 +2,13 @@ package io.stave.engine.readonly;
 
 import io.stave.CorruptionException;
 import io.stave.engine.format.manifest.ListedSegment;
-import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.MappedFile;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.segments.SegmentIdentity;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.Collections;
@@ -52,7 +52,7 @@ final class MappedSegments implements AutoCloseable {
             return known;
         }
         try (ReadableFile file = directory.open(SegmentNames.segment(segment.id()))) {
-            SegmentHeader.read(file, segment.storeId(), segment.id());
+            SegmentIdentity.check(directory, file, segment);
             long length = file.length();
             if (length < segment.length()) {
                 throw new CorruptionException(file.name(), length, segment.length() + " bytes", length + " bytes");

@@ -6,8 +6,11 @@ import io.stave.engine.common.ProgressMeter;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.manifest.Stamp;
 import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.segments.SegmentIdentity;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -58,7 +61,10 @@ final class RecoveryInspection {
         load.loadNow(manifest, log.kept(), progress);
         progress.end();
 
-        List<ListedSegment> segments = new ArrayList<>(sealed);
+        List<ListedSegment> segments = new ArrayList<>();
+        for (ListedSegment segment : sealed) {
+            segments.add(Stamp.isConfirmed(segment.stamp()) ? segment : adopt(segment));
+        }
         segments.addAll(log.kept());
         Set<Long> unsealed = new HashSet<>();
         log.kept().forEach(segment -> unsealed.add(segment.id()));
@@ -73,6 +79,14 @@ final class RecoveryInspection {
                 orphans,
                 log.scanned(),
                 log.bytesScanned());
+    }
+
+    /** Records the nonce of an older release's segment, so that later opens notice if it is replaced. */
+    private ListedSegment adopt(ListedSegment segment) throws IOException {
+        try (ReadableFile file = directory.open(SegmentNames.segment(segment.id()))) {
+            return segment.withStamp(Stamp.adopted(
+                    SegmentIdentity.check(directory, file, segment).nonce()));
+        }
     }
 
     /**

@@ -4,6 +4,7 @@ import io.stave.CorruptionException;
 import io.stave.RecoveryReport;
 import io.stave.engine.common.ProgressMeter;
 import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.manifest.Stamp;
 import io.stave.engine.format.segment.DropChanges;
 import io.stave.engine.format.segment.RecordSearch;
 import io.stave.engine.format.segment.RecordVisitor;
@@ -16,6 +17,7 @@ import io.stave.engine.format.segment.SyncMarkerSearch;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
+import io.stave.engine.segments.SegmentIdentity;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
@@ -101,7 +103,7 @@ public final class UnsealedLog {
         List<SegmentHeader> headers = new ArrayList<>();
         for (ListedSegment entry : unsealed) {
             try (ReadableFile file = open(entry.id())) {
-                SegmentHeader header = SegmentHeader.read(file, storeId, entry.id());
+                SegmentHeader header = SegmentIdentity.header(file, entry);
                 headers.add(header);
                 ends.merge(header.predecessorId(), SegmentLink.predecessorLength(file, header), Math::max);
             }
@@ -171,7 +173,8 @@ public final class UnsealedLog {
             if (result.records() > 0) {
                 drops.addAll(result.drops());
                 kept.add(ListedSegment.sealed(
-                        storeId, id, result.end(), result.digest(), result.minSequence(), result.maxSequence()));
+                                storeId, id, result.end(), result.digest(), result.minSequence(), result.maxSequence())
+                        .withStamp(Stamp.confirmed(header.nonce())));
             } else {
                 dropped.add(ListedSegment.active(storeId, id, header.baseSequence()));
             }

@@ -4,6 +4,7 @@ import io.stave.CorruptionException;
 import io.stave.engine.format.manifest.History;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.format.manifest.Stamp;
 import io.stave.engine.format.manifest.StoreSecret;
 import io.stave.engine.format.segment.CompressedRecords;
 import io.stave.engine.format.segment.Drop;
@@ -315,7 +316,9 @@ final class RebuildInspection {
                 return new Scanned(
                         ListedSegment.sealed(
                                         storeId, id, scan.end(), scan.digest(), scan.minSequence(), scan.maxSequence())
-                                .with(compression),
+                                .with(compression)
+                                .withStamp(Stamp.confirmed(
+                                        Objects.requireNonNull(header).nonce())),
                         scan.end(),
                         null);
             }

@@ -139,6 +139,7 @@ final class RepairInspection {
                     hints.add(segment);
                 }
             } else {
+                ReplacedSegments.checkRecords(directory, segment);
                 unsealed.add(segment);
             }
         }

@@ -9,7 +9,9 @@ import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.manifest.RetentionState;
+import io.stave.engine.format.manifest.Stamp;
 import io.stave.engine.format.segment.DropChanges;
+import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
@@ -274,8 +276,9 @@ public final class ManifestEditor {
     }
 
     /** Lists a new active segment, whose file and directory entry must already be fsynced. */
-    public void addActive(long id, long minSequence) {
-        edit(m -> m.with(ListedSegment.active(storeId, id, minSequence)));
+    public void addActive(SegmentHeader header) {
+        ListedSegment active = ListedSegment.active(storeId, header.segmentId(), header.baseSequence());
+        edit(m -> m.with(active.withStamp(Stamp.confirmed(header.nonce()))));
     }
 
     /** Replaces an fsynced segment's active entry with a sealed one. */

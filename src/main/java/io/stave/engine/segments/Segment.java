@@ -4,6 +4,7 @@ import io.stave.SegmentStats;
 import io.stave.StoreIOException;
 import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.manifest.Stamp;
 import io.stave.engine.format.segment.CompressedRecords;
 import io.stave.engine.format.segment.SegmentCompression;
 import io.stave.engine.format.segment.SegmentHeader;
@@ -53,6 +54,7 @@ public final class Segment implements SegmentSource {
     private volatile State state = State.ACTIVE;
     private volatile long length;
     private volatile long digest;
+    private volatile int stamp;
     private volatile long minSequence;
     private volatile long maxSequence;
     private volatile boolean damaged;
@@ -80,12 +82,13 @@ public final class Segment implements SegmentSource {
         this.hint = new SegmentHint(directory, this);
     }
 
-    /** Returns an empty active segment whose sequences will be at least {@code baseSequence}. */
-    static Segment active(StoreDirectory directory, StoreId storeId, long id, Mapping mapping, long baseSequence) {
-        Segment segment = new Segment(directory, storeId, id, mapping);
+    /** Returns an empty active segment. */
+    static Segment active(StoreDirectory directory, SegmentHeader header, Mapping mapping) {
+        Segment segment = new Segment(directory, header.storeId(), header.segmentId(), mapping);
+        segment.stamp = Stamp.confirmed(header.nonce());
         segment.length = SegmentHeader.LENGTH;
         segment.fullyTracked = true;
-        segment.begin(baseSequence);
+        segment.begin(header.baseSequence());
         return segment;
     }
 
@@ -106,6 +109,7 @@ public final class Segment implements SegmentSource {
                 listed.minSequence(),
                 listed.maxSequence());
         segment.damaged = listed.damaged();
+        segment.stamp = listed.stamp();
         segment.compression = listed.compression();
         segment.seal(listed.digest());
         return segment;
@@ -171,7 +175,8 @@ public final class Segment implements SegmentSource {
     public ListedSegment listed() {
         // Read the state first: once it is sealed, the other fields are final.
         ListedSegment.State now = state == State.SEALED ? ListedSegment.State.SEALED : ListedSegment.State.ACTIVE;
-        return new ListedSegment(storeId, id, now, damaged, length, digest, minSequence, maxSequence, compression);
+        return new ListedSegment(
+                storeId, id, now, damaged, length, digest, minSequence, maxSequence, compression, stamp);
     }
 
     public State state() {
@@ -215,6 +220,11 @@ public final class Segment implements SegmentSource {
     /** The digest of a sealed segment. */
     public long digest() {
         return digest;
+    }
+
+    /** See {@link Stamp}. */
+    public int stamp() {
+        return stamp;
     }
 
     /** A lower bound on the sequences in this segment. */

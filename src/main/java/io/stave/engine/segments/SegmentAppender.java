@@ -115,14 +115,9 @@ public final class SegmentAppender implements Closeable {
         try {
             long length = Math.min(INITIAL_STEP, Math.max(capacity, SegmentHeader.LENGTH));
             file.extend(length);
-            file.write(header.encode(directory.newNonce()), 0);
+            file.write(header.encode(), 0);
             file.force();
-            Segment segment = Segment.active(
-                    directory,
-                    header.storeId(),
-                    header.segmentId(),
-                    map(directory, name, length),
-                    header.baseSequence());
+            Segment segment = Segment.active(directory, header, map(directory, name, length));
             return new SegmentAppender(directory, file, header, segment, length, capacity, retire, background);
         } catch (IOException | RuntimeException e) {
             abandon(directory, file, e);

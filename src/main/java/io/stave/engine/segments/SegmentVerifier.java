@@ -34,7 +34,7 @@ public final class SegmentVerifier {
     /** The same, reusing the buffer of {@code scanner}. */
     public static void scan(SegmentScanner scanner, ReadableFile file, ListedSegment segment, RecordVisitor visitor)
             throws IOException {
-        SegmentHeader header = SegmentHeader.read(file, segment.storeId(), segment.id());
+        SegmentHeader header = SegmentIdentity.header(file, segment);
         ScanResult result = scanner.scan(file, header, segment.length(), false, visitor);
         if (result.end() != segment.length()) {
             throw new CorruptionException(file.name(), result.stoppedAt(), result.expected(), result.actual());
@@ -52,7 +52,7 @@ public final class SegmentVerifier {
     public static void check(Opener files, ListedSegment segment) throws IOException {
         String name = SegmentNames.segment(segment.id());
         try (ReadableFile file = files.open(segment)) {
-            SegmentHeader.read(file, segment.storeId(), segment.id());
+            SegmentIdentity.header(file, segment);
             checkLength(file, segment);
         } catch (NoSuchFileException e) {
             throw new CorruptionException(name, 0, "a sealed segment of " + segment.length() + " bytes", "no file");

@@ -2,6 +2,7 @@ package io.stave.engine.segments;
 
 import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.manifest.Stamp;
 import io.stave.engine.format.segment.CompressedRecords;
 import io.stave.engine.format.segment.Digest;
 import io.stave.engine.format.segment.Drop;
@@ -37,6 +38,7 @@ public final class SegmentWriter implements Closeable {
 
     private final StoreId storeId;
     private final long id;
+    private final long nonce;
     private final long maskSeed;
     private final WritableFile file;
     private final Output output;
@@ -60,14 +62,14 @@ public final class SegmentWriter implements Closeable {
     }
 
     private SegmentWriter(
-            StoreId storeId,
-            long id,
+            SegmentHeader header,
             WritableFile file,
             ByteBuffer buffer,
             Output output,
             @Nullable Dictionary dictionary) {
-        this.storeId = storeId;
-        this.id = id;
+        this.storeId = header.storeId();
+        this.id = header.segmentId();
+        this.nonce = header.nonce();
         this.maskSeed = RecordFormat.maskSeed(storeId, id);
         this.file = file;
         this.buffer = buffer;
@@ -90,13 +92,18 @@ public final class SegmentWriter implements Closeable {
             @Nullable Dictionary dictionary,
             Output output)
             throws IOException {
-        SegmentHeader header = new SegmentHeader(storeId, id, 0, 0, dictionary != null, false);
+        SegmentHeader header = new SegmentHeader(storeId, id, 0, 0, dictionary != null, false, directory.newNonce());
         return create(directory, header, expected, dictionary, output);
     }
 
     /** Creates a file for {@link #appendDrop}. */
     public static SegmentWriter createForDrops(StoreDirectory directory, StoreId storeId, long id) throws IOException {
-        return create(directory, new SegmentHeader(storeId, id, 0, 0, false, true), BUFFER, null, WritableFile::write);
+        return create(
+                directory,
+                new SegmentHeader(storeId, id, 0, 0, false, true, directory.newNonce()),
+                BUFFER,
+                null,
+                WritableFile::write);
     }
 
     private static SegmentWriter create(
@@ -106,14 +113,13 @@ public final class SegmentWriter implements Closeable {
             @Nullable Dictionary dictionary,
             Output output)
             throws IOException {
-        StoreId storeId = header.storeId();
-        long id = header.segmentId();
+
         // Allocate before creating the file, in case memory runs out.
         int bytes = (int) Math.max(SegmentHeader.LENGTH + recordLength(dictionary), Math.min(BUFFER, expected));
         ByteBuffer buffer = ByteBuffer.allocate(bytes).order(ByteOrder.LITTLE_ENDIAN);
-        buffer.put(header.encode(directory.newNonce()));
-        SegmentWriter writer =
-                new SegmentWriter(storeId, id, directory.create(SegmentNames.segment(id)), buffer, output, dictionary);
+        buffer.put(header.encode());
+        SegmentWriter writer = new SegmentWriter(
+                header, directory.create(SegmentNames.segment(header.segmentId())), buffer, output, dictionary);
         writer.appendDictionary(); // fits into the buffer, so it cannot fail
         return writer;
     }
@@ -248,7 +254,8 @@ public final class SegmentWriter implements Closeable {
         flush(0);
         file.force();
         return ListedSegment.sealed(storeId, id, written, digest.value(), minSequence, maxSequence)
-                .with(new SegmentCompression(2L * recordLength(dictionary), savedBytes));
+                .with(new SegmentCompression(2L * recordLength(dictionary), savedBytes))
+                .withStamp(Stamp.confirmed(nonce));
     }
 
     @Override

@@ -13,8 +13,10 @@ import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.manifest.Stamp;
 import io.stave.engine.format.manifest.StoreSecret;
 import io.stave.engine.format.segment.DropChanges;
+import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Fault;
 import io.stave.engine.io.SimulatedDirectory;
@@ -115,8 +117,8 @@ class ManifestEditorTest {
 
     @Test
     void manifestEditsAreDurableOnReturn() throws IOException {
-        manifestEditor.addActive(manifestEditor.newFileId(), 10);
-        assertEquals(List.of(ListedSegment.active(LogFile.STORE, 1, 10)), onDisk().segments());
+        manifestEditor.addActive(header(manifestEditor.newFileId(), 10));
+        assertEquals(List.of(active(1, 10)), onDisk().segments());
         ListedSegment sealed = ListedSegment.sealed(LogFile.STORE, 1, 500, 42, 10, 20);
         manifestEditor.seal(sealed, new DropChanges());
         assertEquals(List.of(sealed), onDisk().segments());
@@ -136,15 +138,11 @@ class ManifestEditorTest {
             // an id must be allocated before it is listed
         }
         manifestEditor.seal(ListedSegment.sealed(LogFile.STORE, 1, 500, 42, 1, 20), new DropChanges());
-        manifestEditor.addActive(2, 21);
-        manifestEditor.addActive(3, 30);
+        manifestEditor.addActive(header(2, 21));
+        manifestEditor.addActive(header(3, 30));
         manifestEditor.merged(List.of(1L), List.of(), Map.of(2L, 700L, 4L, 100L));
-        assertEquals(
-                List.of(
-                        ListedSegment.active(LogFile.STORE, 2, 21).withForced(700),
-                        ListedSegment.active(LogFile.STORE, 3, 30)),
-                onDisk().segments());
-        manifestEditor.addActive(4, 40);
+        assertEquals(List.of(active(2, 21).withForced(700), active(3, 30)), onDisk().segments());
+        manifestEditor.addActive(header(4, 40));
         assertEquals(700, onDisk().segments().get(0).length(), "the synced length never decreases");
         ListedSegment sealed = ListedSegment.sealed(LogFile.STORE, 2, 800, 44, 21, 29);
         manifestEditor.seal(sealed, new DropChanges());
@@ -164,18 +162,18 @@ class ManifestEditorTest {
     @Test
     void manifestEditOnFullDiskHasNoEffectAndStoreContinues() throws IOException {
         directory.failAt(1, Fault.ENOSPC.on(Fault.Call.WRITE));
-        assertThrows(StoreFullException.class, () -> manifestEditor.addActive(1, 10));
+        assertThrows(StoreFullException.class, () -> manifestEditor.addActive(header(1, 10)));
         assertFalse(health.failed());
         assertEquals(List.of(), onDisk().segments());
         assertFalse(directory.exists(ManifestFile.TEMPORARY_NAME), "the partial file is deleted");
-        manifestEditor.addActive(2, 10);
-        assertEquals(List.of(ListedSegment.active(LogFile.STORE, 2, 10)), onDisk().segments());
+        manifestEditor.addActive(header(2, 10));
+        assertEquals(List.of(active(2, 10)), onDisk().segments());
     }
 
     @Test
     void cleanlyFailedManifestEditDoesNotStopTheStore() {
         directory.failAt(1, Fault.EIO.on(Fault.Call.CREATE));
-        assertThrows(StoreIOException.class, () -> manifestEditor.addActive(1, 10));
+        assertThrows(StoreIOException.class, () -> manifestEditor.addActive(header(1, 10)));
         assertFalse(health.failed());
     }
 
@@ -202,14 +200,14 @@ class ManifestEditorTest {
             }
         });
         ManifestEditor stopped = new ManifestEditor(gate, health, installed, 1, () -> false, NO_RETENTION);
-        Throwable thrown = thrown(() -> stopped.addActive(1, 10));
+        Throwable thrown = thrown(() -> stopped.addActive(header(1, 10)));
         assertTrue(thrown instanceof StoreFailedException, () -> "" + thrown);
         assertTrue(thrown.getCause() instanceof OutOfMemoryError, () -> "" + thrown);
         gate.remove(noMemory);
         List<ListedSegment> listed = ManifestFile.read(directory).segments();
-        assertEquals(List.of(ListedSegment.active(LogFile.STORE, 1, 10)), listed);
+        assertEquals(List.of(active(1, 10)), listed);
         int operations = directory.operations();
-        assertThrows(StoreFailedException.class, () -> stopped.addActive(2, 20));
+        assertThrows(StoreFailedException.class, () -> stopped.addActive(header(2, 20)));
         assertThrows(StoreFailedException.class, () -> stopped.closeCleanly(10));
         assertEquals(operations, directory.operations());
         assertEquals(listed, ManifestFile.read(directory).segments());
@@ -226,9 +224,17 @@ class ManifestEditorTest {
             BackgroundErrorHandler fresh = new BackgroundErrorHandler();
             ManifestEditor stopped = new ManifestEditor(directory, fresh, installed, 1, () -> false, NO_RETENTION);
             directory.failAt(1, fault);
-            assertThrows(StoreFailedException.class, () -> stopped.addActive(1, 10), fault::toString);
+            assertThrows(StoreFailedException.class, () -> stopped.addActive(header(1, 10)), fault::toString);
             assertTrue(fresh.failed(), fault::toString);
-            assertThrows(StoreFailedException.class, () -> stopped.addActive(2, 10));
+            assertThrows(StoreFailedException.class, () -> stopped.addActive(header(2, 10)));
         }
+    }
+
+    private static SegmentHeader header(long id, long baseSequence) {
+        return new SegmentHeader(LogFile.STORE, id, baseSequence, 0);
+    }
+
+    private static ListedSegment active(long id, long baseSequence) {
+        return ListedSegment.active(LogFile.STORE, id, baseSequence).withStamp(Stamp.confirmed(0));
     }
 }

@@ -30,7 +30,8 @@ class SegmentTest {
     @BeforeEach
     void create() throws IOException {
         directory = new GateDirectory(RealDirectory.create(path));
-        segment = Segment.active(new SimulatedDirectory(), STORE, 0xabcL, directory.allocate(4096), 100);
+        segment = Segment.active(
+                new SimulatedDirectory(), new SegmentHeader(STORE, 0xabcL, 100, 0), directory.allocate(4096));
     }
 
     @Test

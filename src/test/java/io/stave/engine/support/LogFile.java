@@ -1,6 +1,7 @@
 package io.stave.engine.support;
 
 import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.manifest.Stamp;
 import io.stave.engine.format.segment.Digest;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.RecordKind;
@@ -150,6 +151,7 @@ public final class LogFile {
 
     public ListedSegment sealed() {
         return ListedSegment.sealed(
-                header.storeId(), header.segmentId(), end(), digest.value(), minSequence, maxSequence);
+                        header.storeId(), header.segmentId(), end(), digest.value(), minSequence, maxSequence)
+                .withStamp(Stamp.confirmed(header.nonce()));
     }
 }

@@ -16,6 +16,7 @@ import io.stave.engine.io.StoreId;
  * @param minSequence a lower bound on the segment's sequences
  * @param maxSequence an upper bound on the segment's sequences, or 0 if active
  * @param compression the effect of compression on the length
+ * @param stamp the {@link Stamp} of its nonce
  */
 public record ListedSegment(
         StoreId storeId,
@@ -26,7 +27,8 @@ public record ListedSegment(
         long digest,
         long minSequence,
         long maxSequence,
-        SegmentCompression compression) {
+        SegmentCompression compression,
+        int stamp) {
 
     public enum State {
         /** Being appended to, or waiting to be sealed. Recovery determines its length. */
@@ -51,14 +53,24 @@ public record ListedSegment(
     }
 
     public static ListedSegment active(StoreId storeId, long id, long baseSequence) {
-        return new ListedSegment(storeId, id, State.ACTIVE, false, 0, 0, baseSequence, 0, SegmentCompression.NONE);
+        return new ListedSegment(
+                storeId, id, State.ACTIVE, false, 0, 0, baseSequence, 0, SegmentCompression.NONE, Stamp.NONE);
     }
 
     /** Returns a sealed segment without known damage. */
     public static ListedSegment sealed(
             StoreId storeId, long id, long length, long digest, long minSequence, long maxSequence) {
         return new ListedSegment(
-                storeId, id, State.SEALED, false, length, digest, minSequence, maxSequence, SegmentCompression.NONE);
+                storeId,
+                id,
+                State.SEALED,
+                false,
+                length,
+                digest,
+                minSequence,
+                maxSequence,
+                SegmentCompression.NONE,
+                Stamp.NONE);
     }
 
     public boolean isSealed() {
@@ -67,16 +79,24 @@ public record ListedSegment(
 
     /** Returns a copy of this active segment with a synced length of {@code bytes}. */
     public ListedSegment withForced(long bytes) {
-        return new ListedSegment(storeId, id, state, damaged, bytes, digest, minSequence, maxSequence, compression);
+        return new ListedSegment(
+                storeId, id, state, damaged, bytes, digest, minSequence, maxSequence, compression, stamp);
     }
 
     /** Returns a copy marked as damaged. */
     public ListedSegment withDamage() {
-        return new ListedSegment(storeId, id, state, true, length, digest, minSequence, maxSequence, compression);
+        return new ListedSegment(
+                storeId, id, state, true, length, digest, minSequence, maxSequence, compression, stamp);
     }
 
     /** Returns a copy of this sealed segment with the given compression. */
     public ListedSegment with(SegmentCompression newCompression) {
-        return new ListedSegment(storeId, id, state, damaged, length, digest, minSequence, maxSequence, newCompression);
+        return new ListedSegment(
+                storeId, id, state, damaged, length, digest, minSequence, maxSequence, newCompression, stamp);
+    }
+
+    public ListedSegment withStamp(int newStamp) {
+        return new ListedSegment(
+                storeId, id, state, damaged, length, digest, minSequence, maxSequence, compression, newStamp);
     }
 }

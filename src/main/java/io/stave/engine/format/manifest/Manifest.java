@@ -70,6 +70,7 @@ public record Manifest(
             }
             previous = segment.id();
         }
+        ManifestNotes.limitStamps(sorted, origins.size());
         origins = List.copyOf(origins);
         segments = List.copyOf(sorted);
         drops = drops == null ? null : List.copyOf(drops);

@@ -122,10 +122,14 @@ public final class ManifestFile {
         }
     }
 
-    /** Returns the size of a MANIFEST with this many segments, some of them compressed or none, and no origins. */
+    /**
+     * Returns the size of a MANIFEST with this many stamped segments, some of them compressed or none, and no origins.
+     */
     public static long length(int segments, boolean compressed) {
         return ManifestFormat.length(
-                compressed ? ManifestFormat.COMPRESSED_VERSION : ManifestFormat.UNCOMPRESSED_VERSION, segments, 0);
+                compressed ? ManifestFormat.COMPRESSED_VERSION : ManifestFormat.UNCOMPRESSED_VERSION,
+                segments,
+                segments);
     }
 
     /**

@@ -39,9 +39,9 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * The file ends with a u32 that is written as 0 and ignored (up to release 0.3, the checksum of the KEYDIR file), and a
- * u32 CRC32C of everything before it. The {@link #HISTORY history} and the {@link #KEPT retention state} follow the
- * origins and are included in their count. State: 1 active, 2 sealed. Flags: 1 damaged. Origin: 0 for the store's own
- * segments, otherwise a 1-based index into the origins.
+ * u32 CRC32C of everything before it. The {@link ManifestNotes}, the {@link #HISTORY history} and the {@link #KEPT
+ * retention state} follow the origins and are included in their count. State: 1 active, 2 sealed. Flags: 1 damaged.
+ * Origin: 0 for the store's own segments, otherwise a 1-based index into the origins.
  *
  * <p>Version 2 is written only while a segment is compressed. It appends the two fields of {@link SegmentCompression}
  * to each entry, as u64.
@@ -139,6 +139,7 @@ final class ManifestFormat {
     static ByteBuffer encode(Manifest manifest) {
         List<ListedSegment> segments = manifest.segments();
         List<StoreId> origins = new ArrayList<>(manifest.origins());
+        ManifestNotes.add(manifest, origins);
         addHistory(manifest, origins);
         addKept(manifest, origins);
         if (!withinLimits(segments.size(), origins.size())) {
@@ -306,6 +307,7 @@ final class ManifestFormat {
         List<StoreId> others = new ArrayList<>(stores.subList(1, stores.size()));
         RetentionState retention = retention(takeSection(others, KEPT, FileHeader.id(file)));
         History history = history(takeSection(others, HISTORY, FileHeader.id(file)));
+        ManifestNotes notes = ManifestNotes.take(others);
         try {
             return new Manifest(
                     stores.get(0),
@@ -314,7 +316,7 @@ final class ManifestFormat {
                     file.getLong(SEQUENCE_CEILING_OFFSET),
                     file.getLong(ID_CEILING_OFFSET),
                     others,
-                    segments,
+                    notes.stamp(segments),
                     retention,
                     history,
                     null);
@@ -348,7 +350,8 @@ final class ManifestFormat {
                     file.getLong(at + 40),
                     FileHeader.version(file) > UNCOMPRESSED_VERSION
                             ? new SegmentCompression(file.getLong(at + 48), file.getLong(at + 56))
-                            : SegmentCompression.NONE);
+                            : SegmentCompression.NONE,
+                    Stamp.NONE);
         } catch (IllegalArgumentException e) {
             throw invalid(name, at, e);
         }

@@ -28,6 +28,7 @@ import java.nio.ByteBuffer;
  * @param predecessorId the previous segment in the log, or 0 for a writer's first segment
  * @param compressed whether the segment has a dictionary, which requires format version 2
  * @param allowsDrops whether it may hold the records of drops, which requires version 3. It is not compressed then
+ * @param nonce tells this file from one of the same name in another copy of the store; 0 in older files
  */
 public record SegmentHeader(
         StoreId storeId,
@@ -35,7 +36,8 @@ public record SegmentHeader(
         long baseSequence,
         long predecessorId,
         boolean compressed,
-        boolean allowsDrops) {
+        boolean allowsDrops,
+        long nonce) {
 
     /** The encoded length, which is also the offset of the first record. */
     public static final int LENGTH = FileHeader.LENGTH;
@@ -53,22 +55,13 @@ public record SegmentHeader(
     private static final int PREDECESSOR_OFFSET = BASE_SEQUENCE_OFFSET + 8;
     private static final int NONCE_OFFSET = PREDECESSOR_OFFSET + 8;
 
-    /** Creates the header of an uncompressed segment. */
+    /** Creates the header of an uncompressed segment, without a nonce. */
     public SegmentHeader(StoreId storeId, long segmentId, long baseSequence, long predecessorId) {
-        this(storeId, segmentId, baseSequence, predecessorId, false, false);
+        this(storeId, segmentId, baseSequence, predecessorId, false, false, 0);
     }
 
-    /** Encodes the header without a nonce. */
+    /** Encodes the header into a new buffer, ready for writing. */
     public ByteBuffer encode() {
-        return encode(0);
-    }
-
-    /**
-     * Encodes the header into a new buffer, ready for writing.
-     *
-     * @param nonce from {@link io.stave.engine.io.StoreDirectory#newNonce}; readers ignore it
-     */
-    public ByteBuffer encode(long nonce) {
         int version = allowsDrops ? VERSION : compressed ? COMPRESSED_VERSION : UNCOMPRESSED_VERSION;
         ByteBuffer header = FileHeader.begin(MAGIC, version, storeId, segmentId);
         header.putLong(BASE_SEQUENCE_OFFSET, baseSequence);
@@ -109,6 +102,7 @@ public record SegmentHeader(
                 header.getLong(BASE_SEQUENCE_OFFSET),
                 header.getLong(PREDECESSOR_OFFSET),
                 FileHeader.version(header) == COMPRESSED_VERSION,
-                FileHeader.version(header) == VERSION);
+                FileHeader.version(header) == VERSION,
+                header.getLong(NONCE_OFFSET));
     }
 }

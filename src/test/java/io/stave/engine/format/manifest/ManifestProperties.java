@@ -56,7 +56,8 @@ class ManifestProperties {
                         digest,
                         min,
                         max,
-                        digest % 8 == 1 ? new SegmentCompression(length, id) : SegmentCompression.NONE));
+                        digest % 8 == 1 ? new SegmentCompression(length, id) : SegmentCompression.NONE,
+                        id % 2 == 0 ? Stamp.NONE : Stamp.confirmed(~id)));
         return Combinators.combine(
                         any,
                         any,
@@ -97,7 +98,8 @@ class ManifestProperties {
                 s.digest(),
                 s.minSequence(),
                 s.maxSequence(),
-                s.compression());
+                s.compression(),
+                s.stamp());
     }
 
     @Property(tries = 300)
