@@ -1,10 +1,9 @@
 package io.stave;
 
-import java.util.Objects;
-
 /**
  * Thrown when the store has stopped accepting writes because an fsync failed or a failed write could not be rolled
- * back. {@link #getCause()} is always the original failure.
+ * back. {@link #getCause()} is the original failure, or an {@link OutOfMemoryError} if the heap was too full to report
+ * that.
  *
  * <p>After a failed fsync the operating system may drop the dirty pages and report success for the next one, so
  * retrying could hide data loss. Durable data remains readable. A write that throws this exception was not
@@ -28,9 +27,11 @@ public final class StoreFailedException extends StaveException {
                 cause);
     }
 
+    /** Uses no lambda or pattern: a class that fails to initialize on a full heap stays unusable. */
     private static String reason(Throwable cause) {
-        return Objects.requireNonNullElseGet(cause.getMessage(), cause::toString)
-                .replaceFirst("\\.$", "");
+        String message = cause.getMessage();
+        String reason = message == null ? cause.toString() : message;
+        return reason.endsWith(".") ? reason.substring(0, reason.length() - 1) : reason;
     }
 
     private static String remedy(Throwable cause) {

@@ -84,7 +84,7 @@ final class Simulation {
     }
 
     /** Otherwise a run would take more locks if it is the first in its JVM to need the library or another buffer. */
-    private static void initializeSharedState() {
+    static void initializeSharedState() {
         Dictionary.requireLibrary("The simulation", Path.of(""));
         for (TransferBuffers pool : List.of(TransferBuffers.SHARED, TransferBuffers.LONG)) {
             Stream.generate(pool::acquire)

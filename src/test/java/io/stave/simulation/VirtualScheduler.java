@@ -144,6 +144,10 @@ final class VirtualScheduler {
         block(now + nanos, null);
     }
 
+    void await(BooleanSupplier condition) {
+        block(NEVER, condition);
+    }
+
     /** Takes time on a processor. */
     void spend(long nanos) {
         now += nanos;

@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  * missing. The file can therefore be trusted again only after recovery.
  *
  * <p>Transient failures that were rolled back do not stop the store; see {@link #recoverable}.
+ *
+ * <p>{@link #fail} and {@link #stop} never throw, since their callers still have waiters to wake (I22).
  */
 public final class BackgroundErrorHandler {
 
@@ -21,6 +23,10 @@ public final class BackgroundErrorHandler {
     private final RecoverableErrors recoverable;
 
     private final AtomicReference<@Nullable Throwable> cause = new AtomicReference<>();
+
+    /** Stands in for an exception that cannot be created. */
+    private final StoreFailedException withoutMemory =
+            new StoreFailedException(new OutOfMemoryError("the heap was too full to describe the failure"));
 
     /** Whether the application has received the failure. If not, closing the store must report it. */
     private volatile boolean reported;
@@ -41,6 +47,7 @@ public final class BackgroundErrorHandler {
     public BackgroundErrorHandler(Consumer<Throwable> stopped, @Nullable StoreLog logger) {
         this.stopped = stopped;
         this.recoverable = new RecoverableErrors(logger, NanoClock.SYSTEM);
+        cause.compareAndSet(null, null); // the first call in a JVM allocates
     }
 
     /** Failures that do not stop the store. */
@@ -51,19 +58,27 @@ public final class BackgroundErrorHandler {
     /** Stops all writes, including for background failures that no caller sees. Only the first failure is kept. */
     public void fail(Throwable failure) {
         if (cause.compareAndSet(null, failure)) {
-            stopped.accept(failure);
+            try {
+                stopped.accept(failure);
+            } catch (Error e) {
+                // The store has stopped all the same.
+            }
         }
     }
 
-    /** Stops all writes and returns the exception to throw. Its cause is always the first failure. */
+    /** Stops all writes and returns the exception to throw. Its cause is the first failure, unless the heap is full. */
     public StoreFailedException stop(Throwable failure) {
         fail(failure);
         Throwable first = Objects.requireNonNull(cause.get());
-        StoreFailedException stopped = new StoreFailedException(first);
-        if (failure != first) {
-            stopped.addSuppressed(failure);
+        try {
+            StoreFailedException stopped = new StoreFailedException(first);
+            if (failure != first) {
+                stopped.addSuppressed(failure);
+            }
+            return stopped;
+        } catch (Error e) {
+            return withoutMemory;
         }
-        return stopped;
     }
 
     /** Records that an exception is being passed to the application, and returns it. */

@@ -214,7 +214,7 @@ public final class Scheduler {
                     startTimer();
                 }
                 return true;
-            } catch (OutOfMemoryError e) {
+            } catch (Error e) {
                 return false;
             }
         } finally {

@@ -5,8 +5,6 @@ import io.stave.engine.lock.LockOrder;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import io.stave.engine.lock.Platform;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -37,7 +35,7 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
     private final Scheduler scheduler;
     private final LongSupplier duty;
     private final @Nullable ClassLoader loader = Thread.currentThread().getContextClassLoader();
-    private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+    private final TaskQueue tasks = new TaskQueue();
 
     /** The number of {@link #progressed} calls. Written by the running task only. */
     private final AtomicLong progress = new AtomicLong();
@@ -61,6 +59,23 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
         RUNNING,
         /** Running on a caller or the timer, for lack of threads. */
         BORROWING
+    }
+
+    /** A task whose submission cannot fail, even on a full heap. It may be submitted again once it has started. */
+    public abstract static class Task implements Runnable {
+        @Nullable
+        Task next;
+
+        public static Task of(Runnable body) {
+            return body instanceof Task task
+                    ? task
+                    : new Task() {
+                        @Override
+                        public void run() {
+                            body.run();
+                        }
+                    };
+        }
     }
 
     Worker(String name, BackgroundErrorHandler errorHandler, Scheduler scheduler, LongSupplier duty) {
@@ -107,8 +122,7 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
             runInline(task);
             return true;
         }
-        tasks.add(task);
-        return wake();
+        return wake(Task.of(task));
     }
 
     /** Schedules the duty to run soon, and returns whether the worker has a thread. */
@@ -119,9 +133,16 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
             });
             return true;
         }
+        return wake(null);
+    }
+
+    private boolean wake(@Nullable Task task) {
         boolean running;
         mutex.lock();
         try {
+            if (task != null) {
+                tasks.add(task);
+            }
             woken = true;
             if (state == State.IDLE && !closed && !tryStart()) {
                 due = 0;
@@ -148,7 +169,7 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
     private boolean tryStart() {
         try {
             scheduler.execute(this::run);
-        } catch (OutOfMemoryError e) {
+        } catch (Error e) {
             return false;
         }
         state = State.RUNNING;
@@ -193,7 +214,7 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
         boolean unregister;
         while (true) {
             woken = false;
-            Runnable task = tasks.poll();
+            Runnable task = tasks.isEmpty() ? null : nextTask();
             long delay = step(task);
             long now = Platform.nanoTime();
             lingerUntil = task == null ? lingerUntil : now + LINGER_NANOS;
@@ -215,6 +236,15 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
             scheduler.unregister(this);
         }
         Interrupts.restore(interrupted);
+    }
+
+    private @Nullable Task nextTask() {
+        mutex.lock();
+        try {
+            return tasks.poll();
+        } finally {
+            mutex.unlock();
+        }
     }
 
     /** Runs the task, or else the duty. Returns the delay until the next step. */

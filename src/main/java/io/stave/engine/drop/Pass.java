@@ -91,6 +91,9 @@ final class Pass {
         resetLimits();
         boolean released = false; // one after the other, so that each frees its space early
         for (Purge purge : purges.begun()) {
+            if (purge.phase() == Phase.FINISHED) {
+                continue; // the last pass ended with an Error
+            }
             boolean releases = purge.phase() == Phase.RELEASE;
             if (policy.isStalled(purge)) {
                 stalled.add(purge);

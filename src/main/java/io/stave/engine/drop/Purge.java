@@ -177,8 +177,8 @@ final class Purge {
 
     /** Returns whether the walk has dealt with all keys so far. */
     private boolean advance(HiddenKeys step) {
+        withheld = withheld.plus(step.withheld()); // first, because it may run out of memory
         next = step.end();
-        withheld = withheld.plus(step.withheld());
         return withheld.keys() == 0;
     }
 

@@ -28,7 +28,7 @@ final class PurgeQueue {
 
     private final Delegation delegation;
     private final Deque<Purge> queued = new ArrayDeque<>();
-    private final List<Purge> begun = new ArrayList<>();
+    private List<Purge> begun = new ArrayList<>();
     private final List<Drop> finished = new ArrayList<>();
     private List<Drop> deferred = List.of();
 
@@ -122,14 +122,19 @@ final class PurgeQueue {
         return null;
     }
 
-    /** Ends a pass in which these purges took a step. */
+    /** Ends a pass in which these purges took a step. If memory runs out, the next pass moves the finished ones. */
     void passed(List<Purge> stepped) {
+        List<Drop> ended = new ArrayList<>();
+        List<Purge> left = new ArrayList<>();
         for (Purge purge : begun) {
             if (isFinished(purge)) {
-                finished.addAll(purge.drops());
+                ended.addAll(purge.drops());
+            } else {
+                left.add(purge);
             }
         }
-        begun.removeIf(PurgeQueue::isFinished);
+        finished.addAll(ended);
+        begun = left;
         busy = stepped.stream().filter(purge -> !isFinished(purge)).toList();
     }
 

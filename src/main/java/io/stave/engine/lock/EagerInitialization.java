@@ -36,6 +36,10 @@ public final class EagerInitialization {
             "io.stave.engine.transaction.RetryLoop",
             "io.stave.engine.write.Write$Condition",
             "io.stave.engine.write.WriteRequest$State",
+            // Loading a class allocates, and these wait for or wake other threads on a full heap (I22).
+            "io.stave.engine.common.Futures",
+            "io.stave.engine.lock.Interrupts",
+            "java.util.concurrent.locks.LockSupport",
             // While the JDK's locks have loaded only one kind of queue node, the JIT compiler assumes that there is no
             // other. The second one, loaded by any thread, would then discard the compiled code of the whole write
             // path.

@@ -53,7 +53,7 @@ public final class Mutex extends ReentrantLock {
         }
         Platform.beforeLock(this);
         if (isFair()) {
-            super.lock();
+            lockInQueue();
         } else if (!super.tryLock()) {
             lockContended();
         }
@@ -99,9 +99,13 @@ public final class Mutex extends ReentrantLock {
                 return;
             }
         }
+        lockInQueue();
+    }
+
+    private void lockInQueue() {
         try {
             super.lock();
-        } catch (OutOfMemoryError e) {
+        } catch (OutOfMemoryError | InternalError e) {
             while (!super.tryLock()) {
                 park(POLL_NANOS);
             }
@@ -125,7 +129,7 @@ public final class Mutex extends ReentrantLock {
                 waiters = new ArrayList<>();
             }
             waiters.add(current);
-        } catch (OutOfMemoryError e) {
+        } catch (OutOfMemoryError | InternalError e) {
             timeout = Math.min(nanos, POLL_NANOS);
         }
         int holds = getHoldCount();

@@ -107,6 +107,8 @@ public final class GroupRecords {
     private int[] newest;
     private int[] next;
 
+    private final Savepoint savepoint = new Savepoint();
+
     private boolean lent;
 
     /** The memory of the buffer if that is not on the heap. */
@@ -222,8 +224,63 @@ public final class GroupRecords {
         }
     }
 
+    /** Adds the records of one request, of at most {@code bytes} together. Adds none if it throws (I22). */
+    public void addAll(List<? extends NewRecord> request, int bytes, long firstSequence) {
+        int more = request.size();
+        reserve(bytes, more);
+        savepoint.save();
+        try {
+            for (int i = 0; i < more; i++) {
+                add(request.get(i), firstSequence + i, i < more - 1);
+            }
+        } catch (RuntimeException | Error e) {
+            savepoint.restore();
+            throw e;
+        }
+    }
+
+    /** The state before the request that is being added. Restoring it needs no memory. */
+    private final class Savepoint {
+        private int savedCount;
+        private int savedPuts;
+        private long savedHintBytes;
+        private long savedDropBytes;
+        private long savedSequence;
+        private boolean savedBatch;
+
+        void save() {
+            savedCount = count;
+            savedPuts = puts;
+            savedHintBytes = hintBytes;
+            savedDropBytes = dropBytes;
+            savedSequence = lastSequence;
+            savedBatch = containsBatch;
+        }
+
+        void restore() {
+            count = savedCount;
+            puts = savedPuts;
+            hintBytes = savedHintBytes;
+            dropBytes = savedDropBytes;
+            lastSequence = savedSequence;
+            containsBatch = savedBatch;
+            end = count == 0 ? FIRST : at[count - 1] + length[count - 1];
+            while (!dropped.isEmpty() && dropped.get(dropped.size() - 1).index >= count) {
+                dropped.remove(dropped.size() - 1);
+            }
+            blob = false;
+            dropRecords = false;
+            Arrays.fill(newest, NONE); // the removed records may have unlinked older ones
+            for (int i = 0; i < count; i++) {
+                index(i);
+                blob |= isBlob(i);
+                dropRecords |= isDrop(i);
+            }
+        }
+    }
+
     /**
-     * Adds a record, for which capacity must have been reserved. Changes nothing if its value cannot be read.
+     * Adds a record, for which capacity must have been reserved. If it throws, the instance must be discarded.
      *
      * @param continues whether the next record belongs to the same batch
      */
@@ -252,7 +309,6 @@ public final class GroupRecords {
         if (record.dropped != null) {
             dropped.add(new Dropped(count, record.dropped));
         }
-        // Nothing below can fail.
         boolean drop = mark == DROP;
         at[count] = end;
         length[count] = record.recordLength();

@@ -4,8 +4,8 @@ import io.stave.Overflow;
 import io.stave.StoreBusyException;
 import io.stave.engine.common.Worker;
 import io.stave.engine.lock.Mutex;
-import java.util.ArrayDeque;
-import java.util.List;
+import java.util.LinkedList;
+import java.util.Queue;
 
 /**
  * Limits the bytes of asynchronous writes in flight. Waiters are served in FIFO order, since small writes would
@@ -17,7 +17,10 @@ final class AsyncWriteLimiter {
     private final Mutex lock;
     private final Worker completer;
     private final Runnable ensureOpen;
-    private final ArrayDeque<Object> waiting = new ArrayDeque<>();
+
+    @SuppressWarnings("JdkObsolete") // an ArrayDeque loses its elements if it fails to grow
+    private final Queue<Object> waiting = new LinkedList<>();
+
     private long pending;
 
     /**
@@ -67,9 +70,10 @@ final class AsyncWriteLimiter {
         pending += bytes;
     }
 
-    void release(List<WriteGroup.AsyncWrite<?>> writes) {
-        for (WriteGroup.AsyncWrite<?> write : writes) {
-            pending -= write.bytes();
+    /** Releases the bytes of a whole group. */
+    void release(AsyncWrite<?> first) {
+        for (AsyncWrite<?> write = first; write != null; write = write.nextInGroup) {
+            pending -= write.bytes;
         }
         lock.signalAll();
     }

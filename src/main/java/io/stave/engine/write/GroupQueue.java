@@ -3,15 +3,19 @@ package io.stave.engine.write;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.log.GroupRecords;
 import io.stave.internal.Bounds;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.Iterator;
+import java.util.LinkedList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The groups of the {@link WriteQueue}, oldest first: the one being committed, closed groups (full, or holding one
  * large request), and the one still gathering writes. Guarded by the queue's lock.
+ *
+ * <p>Adding a group changes nothing if it throws. Taking and ending one work on a full heap (I22).
  */
 final class GroupQueue {
 
@@ -22,19 +26,27 @@ final class GroupQueue {
     private static final int MAX_FREE_BYTES = 18 << 20;
 
     private final int limit;
-    private final ArrayDeque<WriteGroup> full = new ArrayDeque<>();
-    private WriteGroup gathering = new WriteGroup(new GroupRecords(), false);
+
+    @SuppressWarnings("JdkObsolete") // an ArrayDeque loses its elements if it fails to grow
+    private final Deque<WriteGroup> full = new LinkedList<>();
+
+    /** Null if the free list was empty. The next writer then allocates one. */
+    private @Nullable WriteGroup gathering = new WriteGroup(new GroupRecords(), false);
+
     private @Nullable WriteGroup committing;
 
-    // Free list, smallest first. It is never empty while no group is full, so the leader can always take the gathering
-    // group without allocating.
-    private final ArrayDeque<WriteGroup> free = new ArrayDeque<>();
+    /** The free list, smallest last. */
+    private final List<WriteGroup> free = new ArrayList<>();
+
     private long freeBytes;
 
     private long lastFailed;
 
     /** Whether an unfinished group begins a drop. */
     private boolean anyDrop;
+
+    /** The last sequence of the newest request with a drop. */
+    private long dropsUntil;
 
     /** A drop that is admitted, but may not be published yet. */
     record PendingDrop(WriteGroup group, long sequence) {}
@@ -47,21 +59,28 @@ final class GroupQueue {
 
     /** Returns the gathering group, first starting a new one if {@code bytes} do not fit. */
     WriteGroup groupFor(long bytes) {
-        if (!gathering.records.hasRoom(bytes, limit)) {
-            startNextGroup();
+        if (gathering != null && !gathering.records.hasRoom(bytes, limit)) {
+            closeGathering();
+        }
+        if (gathering == null) {
+            gathering = new WriteGroup(new GroupRecords(), false);
         }
         return gathering;
     }
 
-    /** Closes the gathering group and starts a new one. Changes nothing if allocation fails. */
-    private void startNextGroup() {
-        WriteGroup next = free.isEmpty() ? new WriteGroup(new GroupRecords(), false) : take(free.getFirst());
-        full.add(gathering);
-        gathering = next;
+    private void closeGathering() {
+        if (gathering != null && !gathering.isEmpty()) {
+            full.add(gathering);
+            gathering = smallestFree();
+        }
     }
 
-    private WriteGroup take(WriteGroup unused) {
-        free.remove(unused);
+    private @Nullable WriteGroup smallestFree() {
+        return free.isEmpty() ? null : takeFree(free.size() - 1);
+    }
+
+    private WriteGroup takeFree(int index) {
+        WriteGroup unused = free.remove(index);
         freeBytes -= unused.records.capacity();
         return unused;
     }
@@ -69,31 +88,29 @@ final class GroupQueue {
     /** Returns a spare buffer into which a large request can be copied before it joins, or null if there is none. */
     @Nullable
     GroupRecords spare() {
-        return free.size() > 1 ? take(free.getLast()).records : null;
+        return free.size() > 1 ? takeFree(0).records : null;
     }
 
     /** Queues the records of a large request as a group of their own. */
     WriteGroup addLarge(GroupRecords records) {
-        if (!gathering.isEmpty()) {
-            startNextGroup();
-        }
+        closeGathering();
         WriteGroup group = new WriteGroup(records, true);
         full.add(group);
         return group;
     }
 
-    /** Returns the group to be committed next. */
+    /** Returns the group to be committed next. The queue must not be empty. */
     WriteGroup next() {
         WriteGroup oldest = full.peek();
-        return oldest == null ? gathering : oldest;
+        return oldest == null ? Objects.requireNonNull(gathering) : oldest;
     }
 
     /** Removes the next group and marks it as being committed. */
     WriteGroup take() {
-        if (full.isEmpty()) {
-            startNextGroup();
+        WriteGroup taken = next();
+        if (full.poll() == null) {
+            gathering = smallestFree();
         }
-        WriteGroup taken = full.remove();
         committing = taken;
         return taken;
     }
@@ -109,6 +126,16 @@ final class GroupQueue {
         if (failed && group.records.count() > 0) {
             lastFailed = group.records.lastSequence();
         }
+        committing = null;
+        anyDrop &= group.records.count() == 0 || group.records.lastSequence() < dropsUntil;
+        try {
+            release(group, failed);
+        } catch (Error e) {
+            // The garbage collector takes the memory instead.
+        }
+    }
+
+    private void release(WriteGroup group, boolean failed) {
         if (!group.large) {
             recycle(group);
         } else if (group.records.isOffHeap()) {
@@ -116,15 +143,12 @@ final class GroupQueue {
         } else if (!failed) { // a failed request may retry with the same records
             recycle(new WriteGroup(group.records, false));
         }
-        committing = null;
-        anyDrop = anyDrop
-                && unfinished().stream()
-                        .anyMatch(left -> !left.records.dropped().isEmpty());
     }
 
-    /** Records that a drop has joined a group. */
-    void noteDrop() {
+    /** Records that a drop has joined the newest group. */
+    void noteDrop(WriteGroup group) {
         anyDrop = true;
+        dropsUntil = group.records.lastSequence();
     }
 
     /** Returns the newest drop that covers a key, unless a pending record of the key is newer. Otherwise null. */
@@ -157,10 +181,10 @@ final class GroupQueue {
             return;
         }
         unused.clear();
-        if (free.isEmpty() || bytes <= free.getFirst().records.capacity()) {
-            free.addFirst(unused);
+        if (free.isEmpty() || bytes <= free.get(free.size() - 1).records.capacity()) {
+            free.add(unused);
         } else {
-            free.addLast(unused);
+            free.add(0, unused);
         }
         freeBytes += bytes;
     }
@@ -172,7 +196,7 @@ final class GroupQueue {
 
     /** Whether no group is waiting to be committed. */
     boolean isEmpty() {
-        return full.isEmpty() && gathering.isEmpty();
+        return full.isEmpty() && (gathering == null || gathering.isEmpty());
     }
 
     /** Returns all groups, oldest first. */
@@ -182,7 +206,9 @@ final class GroupQueue {
             all.add(committing);
         }
         all.addAll(full);
-        all.add(gathering);
+        if (gathering != null) {
+            all.add(gathering);
+        }
         return all;
     }
 
@@ -201,7 +227,7 @@ final class GroupQueue {
     /** Returns the newest group with a record for the key, or null. */
     @Nullable
     WriteGroup find(long high, int low) {
-        if (gathering.records.find(high, low) >= 0) {
+        if (gathering != null && gathering.records.find(high, low) >= 0) {
             return gathering;
         }
         for (Iterator<WriteGroup> newestFirst = full.descendingIterator(); newestFirst.hasNext(); ) {

@@ -4,7 +4,6 @@ import io.stave.Durability;
 import io.stave.engine.log.GroupRecords;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,17 +16,6 @@ final class WriteGroup {
 
     /** Above this size, committing a group takes longer than handing off leadership. */
     private static final int MAX_SHORT_BYTES = 64 * 1024;
-
-    /** An asynchronous write and the result that it completes with when the group finishes. */
-    record AsyncWrite<R>(CompletableFuture<R> future, R result, long bytes) {
-        void complete(@Nullable RuntimeException failure) {
-            if (failure == null) {
-                future.complete(result);
-            } else {
-                future.completeExceptionally(failure);
-            }
-        }
-    }
 
     GroupRecords records;
 
@@ -42,7 +30,10 @@ final class WriteGroup {
 
     // Allocated lazily: an unsynced write is so fast that every allocation counts.
     private List<Runnable> tasks = List.of();
-    private List<AsyncWrite<?>> asyncWrites = List.of();
+
+    // Linked list of the asynchronous writes.
+    private @Nullable AsyncWrite<?> firstAsync;
+    private @Nullable AsyncWrite<?> lastAsync;
 
     // Linked list of the requests whose threads are blocked.
     private @Nullable WriteRequest firstWaiting;
@@ -87,21 +78,23 @@ final class WriteGroup {
     }
 
     void addTask(Runnable task) {
-        tasks = with(tasks, task);
+        List<Runnable> longer = tasks.isEmpty() ? new ArrayList<>() : tasks;
+        longer.add(task);
+        tasks = longer;
     }
 
-    List<AsyncWrite<?>> asyncWrites() {
-        return asyncWrites;
+    @Nullable
+    AsyncWrite<?> firstAsync() {
+        return firstAsync;
     }
 
     void addAsync(AsyncWrite<?> write) {
-        asyncWrites = with(asyncWrites, write);
-    }
-
-    private static <T> List<T> with(List<T> list, T more) {
-        List<T> longer = list.isEmpty() ? new ArrayList<>() : list;
-        longer.add(more);
-        return longer;
+        if (lastAsync == null) {
+            firstAsync = write;
+        } else {
+            lastAsync.nextInGroup = write;
+        }
+        lastAsync = write;
     }
 
     /** Adds a request whose thread blocks until the group finishes. */
@@ -143,7 +136,8 @@ final class WriteGroup {
         intervalNanos = Long.MAX_VALUE;
         batches = 0;
         tasks = List.of();
-        asyncWrites = List.of();
+        firstAsync = null;
+        lastAsync = null;
         firstWaiting = null;
         lastWaiting = null;
         waiting = 0;
@@ -152,7 +146,7 @@ final class WriteGroup {
     }
 
     boolean isEmpty() {
-        return records.count() == 0 && tasks.isEmpty() && waiting == 0 && asyncWrites.isEmpty();
+        return records.count() == 0 && tasks.isEmpty() && waiting == 0 && firstAsync == null;
     }
 
     /** Whether the commit will take only microseconds: the group is small, with no fsync and no tasks. */

@@ -20,8 +20,8 @@ import io.stave.engine.log.ActiveLog;
 import io.stave.engine.log.GroupRecords;
 import io.stave.engine.storage.Storage;
 import io.stave.internal.NoInline;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +49,9 @@ import org.jspecify.annotations.Nullable;
  * returns only when its group has finished. If a group fails, all queued groups fail too, because their conditions may
  * depend on its writes. If the leader fails unexpectedly, the store stops and every waiter receives the failure
  * ({@link #failAll}, I8).
+ *
+ * <p><b>Errors.</b> A request joins completely or not at all. From then on other threads depend on it, so taking and
+ * handing over leadership, ending a group and waking its writers must work on a full heap (I22).
  */
 public final class WriteQueue {
 
@@ -85,6 +88,8 @@ public final class WriteQueue {
     private final CommitDelay commitDelay = new CommitDelay(NanoClock.SYSTEM, Platform::yieldProcessor);
 
     private final Runnable asLeader = this::lead;
+    private final Worker.Task backgroundLead = Worker.Task.of(asLeader);
+    private final Consumer<AsyncWrite<?>> completeGroup = this::complete;
 
     @GuardedBy("lock")
     private boolean hasLeader;
@@ -149,7 +154,7 @@ public final class WriteQueue {
                 if (mayLackRoom(request) || !admit(request)) {
                     continue;
                 }
-                WriteGroup joined = request.join(groups);
+                WriteGroup joined = join(request);
                 WriteGroup group = joined == null ? request.dependsOn() : joined;
                 if (group == null) {
                     return 0;
@@ -161,14 +166,16 @@ public final class WriteQueue {
             } finally {
                 lock.unlock();
             }
+            RuntimeException failure;
             try {
                 request.admitted();
             } finally {
+                // Even after an Error, since leadership may be handed to this thread.
                 if (lead) {
-                    NoInline.run(asLeader);
+                    leadWithoutInlining();
                 }
+                failure = request.await(asLeader, spin);
             }
-            RuntimeException failure = request.await(asLeader, spin);
             if (failure == null) {
                 return request.version();
             }
@@ -229,17 +236,18 @@ public final class WriteQueue {
                 if (mayLackRoom(request) || !admit(request)) {
                     continue;
                 }
-                WriteGroup joined = request.join(groups);
+                AsyncWrite<R> write = new AsyncWrite<>(future, result.get(), request.bytes(), completeGroup);
+                WriteGroup joined = join(request);
                 WriteGroup group =
                         joined == null ? groups.groupFor(0) : joined; // failed conditions complete in order too
-                group.addAsync(new WriteGroup.AsyncWrite<>(future, result.get(), request.bytes()));
+                group.addAsync(write);
                 async.acquire(request.bytes());
                 lead = claimLead();
             } finally {
                 lock.unlock();
             }
             if (lead) {
-                committer.executeOrRun(asLeader);
+                committer.executeOrRun(backgroundLead);
             }
             return future;
         }
@@ -357,8 +365,15 @@ public final class WriteQueue {
         if (request.sequences() > 0) {
             pending.admitted(request);
         }
-        nextSequence += request.sequences();
         return decided;
+    }
+
+    /** A request that fails to join consumes no sequences. */
+    @GuardedBy("lock")
+    private @Nullable WriteGroup join(WriteRequest request) {
+        WriteGroup group = request.join(groups);
+        nextSequence += request.sequences();
+        return group;
     }
 
     @GuardedBy("lock")
@@ -408,9 +423,17 @@ public final class WriteQueue {
 
     // ---- the leader ----
 
+    private void leadWithoutInlining() {
+        try {
+            NoInline.run(asLeader);
+        } catch (Error e) {
+            lead(); // it has not run: the JVM allocates when it links or specializes a method handle
+        }
+    }
+
     /**
      * Commits the next group, and possibly several more. The caller must be the leader and has given up leadership on
-     * return. All waiters are woken, even on failure.
+     * return. All waiters are woken, even on failure. Never throws.
      *
      * <p>A handoff costs more than committing a short group, because the leader's data is in its CPU cache and the
      * successor may be parked. The leader therefore continues while groups are short. After an fsync it stops, so that
@@ -468,8 +491,8 @@ public final class WriteQueue {
             if (failure != null) {
                 ended = endWaiting(failure, ended);
             }
-            WriteGroup next = groups.next();
-            if (groups.isEmpty()) {
+            WriteGroup next = groups.isEmpty() ? null : groups.next();
+            if (next == null) {
                 hasLeader = false;
                 pending.drained();
                 lock.signalAll();
@@ -491,7 +514,7 @@ public final class WriteQueue {
             ended.endAll(failure);
         }
         if (leadInBackground) {
-            committer.executeOrRun(asLeader);
+            committer.executeOrRun(backgroundLead);
         }
         return keepsLead;
     }
@@ -503,9 +526,10 @@ public final class WriteQueue {
     private @Nullable WriteRequest end(
             WriteGroup group, @Nullable RuntimeException failure, @Nullable WriteRequest others) {
         commitDelay.left(group.waiting());
-        List<WriteGroup.AsyncWrite<?>> writes = group.asyncWrites();
-        if (!writes.isEmpty()) {
-            completer.execute(() -> complete(writes, failure));
+        AsyncWrite<?> first = group.firstAsync();
+        if (first != null) {
+            first.groupFailure = failure;
+            completer.execute(first);
         }
         WriteRequest ended = group.waitingBefore(others);
         groups.ended(group, failure != null);
@@ -535,17 +559,18 @@ public final class WriteQueue {
      * Completes the futures of one group. Their bytes are released first, so that a caller never sees a completed write
      * still counted as in flight.
      */
-    private void complete(List<WriteGroup.AsyncWrite<?>> writes, @Nullable RuntimeException failure) {
+    private void complete(AsyncWrite<?> first) {
+        RuntimeException failure = first.groupFailure;
         lock.lock();
         try {
-            async.release(writes);
+            async.release(first);
         } finally {
             lock.unlock();
         }
         if (failure != null) {
             errorHandler.reported(failure);
         }
-        for (WriteGroup.AsyncWrite<?> write : writes) {
+        for (AsyncWrite<?> write = first; write != null; write = write.nextInGroup) {
             write.complete(failure);
             completer.progressed();
         }

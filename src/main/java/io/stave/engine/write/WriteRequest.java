@@ -416,36 +416,33 @@ public final class WriteRequest {
     }
 
     /**
-     * Joins a group and returns it, or returns null if there is nothing to write or run. If memory runs out, the
-     * request has not joined.
+     * Joins a group and returns it, or returns null if there is nothing to write or run. If it throws, the request has
+     * not joined (I22).
      */
     @Nullable
     WriteGroup join(GroupQueue groups) {
         if (firstSequence == 0 && task == null) {
             return null;
         }
-        joined = true;
-        failure = null;
         WriteGroup group;
         if (copied == null) {
             group = groups.groupFor(bytes);
-            group.records.reserve(bytes, count);
-            for (int i = 0; i < count; i++) {
-                group.records.add(writes.get(i), firstSequence + i, i < count - 1);
-            }
+            group.records.addAll(writes, bytes, firstSequence);
         } else {
             copied.number(firstSequence);
             group = groups.addLarge(copied);
             copied = copied.isOffHeap() ? null : copied; // the group frees it, so a retry copies again
         }
+        if (task != null) {
+            group.addTask(task); // may throw, but a barrier has no records
+        }
+        joined = true;
+        failure = null;
         if (!dropped.isEmpty()) {
-            groups.noteDrop();
+            groups.noteDrop(group);
         }
         group.require(durability);
         group.batches += isBatch ? 1 : 0;
-        if (task != null) {
-            group.addTask(task);
-        }
         return group;
     }
 
