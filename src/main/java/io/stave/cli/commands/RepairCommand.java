@@ -257,6 +257,7 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
         if (!found.unconfirmed().isEmpty()) {
             printer.heading("unconfirmed keys");
             printer.line("These keys are kept, but may have been deleted: not all later writes are in the files.");
+            printer.line("If you have added a segment from a backup, also check their values.");
             ReportedKey.show(found.unconfirmed(), printer, bytes.form());
         }
         if (!found.mayHaveHeldDrops().isEmpty()) {

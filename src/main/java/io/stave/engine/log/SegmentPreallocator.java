@@ -176,7 +176,7 @@ final class SegmentPreallocator {
                 predecessor,
                 false,
                 manifestEditor.allowsDrops(),
-                directory.newNonce());
+                manifestEditor.newLogNonce());
         SegmentAppender created = SegmentAppender.create(directory, header, capacity, retire, worker);
         try {
             directory.forceNames();

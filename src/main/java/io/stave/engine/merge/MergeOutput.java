@@ -60,7 +60,13 @@ final class MergeOutput implements Closeable {
         context.interval().restart();
         this.hint = new OutputHint(store, progress, id, dictionary != null && dictionary.hasOrigin(id));
         this.segment = SegmentWriter.create(
-                store.directory, store.manifestEditor.storeId(), id, maxLength, dictionary, this::write);
+                store.directory,
+                store.manifestEditor.storeId(),
+                id,
+                store.manifestEditor.newOutputNonce(),
+                maxLength,
+                dictionary,
+                this::write);
     }
 
     private void write(WritableFile file, ByteBuffer copies, long position) throws IOException {

@@ -1,6 +1,8 @@
 package io.stave.engine.repair;
 
 import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.format.manifest.Provenance;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.StoreId;
@@ -39,6 +41,10 @@ record FoundSegment(StoreId storeId, long id, @Nullable SegmentHeader header, lo
 
     long baseSequence() {
         return header == null ? 0 : header.baseSequence();
+    }
+
+    Provenance provenance(Manifest manifest) {
+        return new Provenance(manifest.history(), header == null ? 0 : header.nonce());
     }
 
     long predecessorId() {

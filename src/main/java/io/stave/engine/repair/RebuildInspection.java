@@ -4,10 +4,12 @@ import io.stave.CorruptionException;
 import io.stave.engine.format.manifest.History;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.format.manifest.Provenance;
 import io.stave.engine.format.manifest.Stamp;
 import io.stave.engine.format.manifest.StoreSecret;
 import io.stave.engine.format.segment.CompressedRecords;
 import io.stave.engine.format.segment.Drop;
+import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.RecordSearch;
 import io.stave.engine.format.segment.ScanResult;
@@ -64,6 +66,7 @@ final class RebuildInspection {
     private final SegmentScanner scanner = new SegmentScanner();
 
     private final SequenceSet seen = new SequenceSet();
+    private final SequenceSet logged = new SequenceSet();
     private final UnrecordedMerges merges;
 
     private final List<ListedSegment> intact = new ArrayList<>();
@@ -251,7 +254,17 @@ final class RebuildInspection {
         Salvage salvage = new Salvage(directory, NO_CEILING, scanned.entry, scanned.end);
         long lastSequence = Math.max(seen.max(), lastDropSequence);
         SequenceSet duplicates = new SequenceSet();
+        Provenance provenance = merged == null ? null : segment.provenance(merged);
+        long lastListed = merged == null ? 0 : merged.lastSealedSequence();
         salvage.walk(record -> {
+            // Only a merge writes a sequence a second time (I3).
+            if (segment.isLog()
+                    && (!logged.add(record.sequence())
+                            || (provenance != null
+                                    && record.sequence() <= lastListed
+                                    && provenance.isForeign(record.sequence())))) {
+                throw diverged(segment, record);
+            }
             if (!seen.add(record.sequence())) {
                 duplicates.add(record.sequence());
                 merges.shared(record.sequence());
@@ -278,6 +291,15 @@ final class RebuildInspection {
             damages.add(RepairInspection.salvage(directory, NO_CEILING, scanned.entry, scanned.end, reason)
                     .without(duplicates));
         }
+    }
+
+    private static CorruptionException diverged(FoundSegment segment, RecordCursor record) {
+        return new CorruptionException(
+                segment.name(),
+                record.offset(),
+                "a single write with version " + record.sequence(),
+                "a second one, so the directory mixes two copies of this store",
+                "Move the files that came from the other copy out of the directory, including its MANIFEST and MERGED, and repair again.");
     }
 
     private Damage missing(FoundSegment segment) throws IOException {

@@ -252,7 +252,13 @@ public final class Repair {
     private ListedSegment deleteUndecidedKeys(long id) throws IOException {
         long sequence = plan.manifest().sequenceCeiling();
         try (SegmentWriter tombstones = SegmentWriter.create(
-                directory, plan.manifest().storeId(), id, Long.MAX_VALUE, null, WritableFile::write)) {
+                directory,
+                plan.manifest().storeId(),
+                id,
+                directory.newNonce(),
+                Long.MAX_VALUE,
+                null,
+                WritableFile::write)) {
             for (KeyRecord undecided : plan.undecided()) {
                 tombstones.appendTombstone(ByteBuffer.wrap(undecided.key()), 0, undecided.key().length, sequence--);
             }
@@ -271,8 +277,8 @@ public final class Repair {
         StoreId storeId = plan.manifest().storeId();
         Salvage salvage = new Salvage(directory, plan.manifest().sequenceCeiling(), damage.segment(), damage.end());
         Dictionary dictionary = damage.kept() > 0 ? salvage.dictionary() : null;
-        try (SegmentWriter repaired =
-                SegmentWriter.create(directory, storeId, id, damage.end(), dictionary, WritableFile::write)) {
+        try (SegmentWriter repaired = SegmentWriter.create(
+                directory, storeId, id, directory.newNonce(), damage.end(), dictionary, WritableFile::write)) {
             if (damage.kept() > 0) {
                 salvage.walk(record -> {
                     boolean hidden = record.isPut() && drops.hide(KeyBytes.of(record.key()), record.sequence());

@@ -2,6 +2,7 @@ package io.stave.engine.repair;
 
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.format.manifest.Provenance;
 import io.stave.engine.format.manifest.RetentionState;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordKind;
@@ -24,6 +25,10 @@ import org.jspecify.annotations.Nullable;
  *   <li>Otherwise every tombstone, and every put that is no newer than the lost data. Such a put is doubtful, unless
  *       the files have every later sequence that could be its tombstone.
  * </ul>
+ *
+ * <p>A copy of the store that has diverged uses the same sequences for other records, so its segments supply nothing
+ * (I21). If a spare's {@link Provenance} is unknown, its puts are compared with what is left of the lost ones, and are
+ * doubtful if that proves nothing.
  */
 final class SpareSegments {
 
@@ -38,8 +43,7 @@ final class SpareSegments {
     /** The sequences of all records that are known, including those that spares do not supply. */
     private final SequenceSet known = new SequenceSet();
 
-    /** The puts that a hint names as lost. */
-    private final SequenceSet wanted = new SequenceSet();
+    private final LostPuts wanted;
 
     /** An upper bound on the sequences of lost records that no hint names, or 0 if there are none. */
     private final long unnamedLoss;
@@ -47,6 +51,7 @@ final class SpareSegments {
     private SpareSegments(StoreDirectory directory, RepairPlan plan, Manifest expected) {
         this.directory = directory;
         this.plan = plan;
+        this.wanted = new LostPuts(directory, plan);
         this.unnamedLoss = unnamedLoss(plan, expected);
     }
 
@@ -59,18 +64,24 @@ final class SpareSegments {
             StoreDirectory directory,
             RepairPlan plan,
             Manifest expected,
-            List<FoundSegment> spares,
+            List<FoundSegment> unlisted,
             DoubtfulPuts doubtful)
             throws IOException {
         SpareSegments supply = new SpareSegments(directory, plan, expected);
-        if (spares.isEmpty() || (supply.unnamedLoss == 0 && plan.lostRecords().isEmpty())) {
+        if (unlisted.isEmpty() || (supply.unnamedLoss == 0 && plan.lostRecords().isEmpty())) {
             return plan;
+        }
+        List<FoundSegment> spares = new ArrayList<>();
+        for (FoundSegment segment : unlisted) {
+            if (!supply.isForeign(segment, segment.provenance(expected))) {
+                spares.add(segment);
+            }
         }
         supply.readSequences(spares);
         long lastUnknown = supply.lastUnknownSequence(expected.retention());
         List<Damage> suppliers = new ArrayList<>();
         for (FoundSegment spare : spares) {
-            Damage supplier = supply.take(spare, lastUnknown, doubtful);
+            Damage supplier = supply.take(spare, spare.provenance(expected), lastUnknown, doubtful);
             if (supplier.kept() > 0) {
                 suppliers.add(supplier);
             }
@@ -95,13 +106,30 @@ final class SpareSegments {
                 .orElse(0);
     }
 
+    private boolean isForeign(FoundSegment segment, Provenance provenance) throws IOException {
+        boolean[] foreign = {false};
+        salvage(segment)
+                .walk(record -> foreign[0] = foreign[0]
+                        || provenance.isForeign(record.sequence())
+                        || (record.isPut()
+                                && wanted.contains(record.sequence())
+                                && match(record, provenance) == LostPuts.Match.OTHER));
+        return foreign[0];
+    }
+
+    private LostPuts.Match match(RecordCursor put, Provenance provenance) throws IOException {
+        return provenance.isOwn(put.sequence()) ? LostPuts.Match.SAME : wanted.compare(put);
+    }
+
     private void readSequences(List<FoundSegment> spares) throws IOException {
         plan.walk(directory, file -> record -> {
             present.add(record.sequence());
             known.add(record.sequence());
         });
         for (Damage.LostRecord lost : plan.lostRecords()) {
-            (lost.tombstone() ? present : wanted).add(lost.version());
+            if (lost.tombstone()) {
+                present.add(lost.version());
+            }
             known.add(lost.version());
         }
         for (FoundSegment spare : spares) {
@@ -118,7 +146,8 @@ final class SpareSegments {
         return sequence;
     }
 
-    private Damage take(FoundSegment spare, long lastUnknown, DoubtfulPuts doubtful) throws IOException {
+    private Damage take(FoundSegment spare, Provenance provenance, long lastUnknown, DoubtfulPuts doubtful)
+            throws IOException {
         String name = spare.name();
         SequenceSet skipped = new SequenceSet();
         Salvage salvage = salvage(spare);
@@ -126,7 +155,10 @@ final class SpareSegments {
             long sequence = record.sequence();
             if (!isNeeded(record) || lacksBlob(name, record) || !present.add(sequence)) {
                 skipped.add(sequence);
-            } else if (record.isPut() && !wanted.contains(sequence) && sequence < lastUnknown) {
+            } else if (record.isPut()
+                    && (wanted.contains(sequence)
+                            ? match(record, provenance) != LostPuts.Match.SAME
+                            : sequence < lastUnknown)) {
                 doubtful.add(name, record);
             }
         });

@@ -8,6 +8,7 @@ import io.stave.engine.format.manifest.History;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.manifest.Provenance;
 import io.stave.engine.format.manifest.RetentionState;
 import io.stave.engine.format.manifest.Stamp;
 import io.stave.engine.format.segment.DropChanges;
@@ -273,6 +274,17 @@ public final class ManifestEditor {
         } finally {
             mutex.unlock();
         }
+    }
+
+    /** Returns a nonce for a segment of the log. Listing that segment also records its epoch. */
+    public long newLogNonce() {
+        return Provenance.nonce(history.currentId(), directory.newNonce());
+    }
+
+    /** Returns a nonce for the output of a merge. The current epoch would be discarded if it wrote nothing. */
+    public long newOutputNonce() {
+        Manifest current = manifest();
+        return Provenance.nonce(current.history().idAt(current.lastSealedSequence()), directory.newNonce());
     }
 
     /** Lists a new active segment, whose file and directory entry must already be fsynced. */

@@ -88,11 +88,12 @@ public final class SegmentWriter implements Closeable {
             StoreDirectory directory,
             StoreId storeId,
             long id,
+            long nonce,
             long expected,
             @Nullable Dictionary dictionary,
             Output output)
             throws IOException {
-        SegmentHeader header = new SegmentHeader(storeId, id, 0, 0, dictionary != null, false, directory.newNonce());
+        SegmentHeader header = new SegmentHeader(storeId, id, 0, 0, dictionary != null, false, nonce);
         return create(directory, header, expected, dictionary, output);
     }
 

@@ -57,6 +57,16 @@ public record History(List<Epoch> epochs) {
         return knows(sequence) && other.knows(sequence) && idAt(sequence) != other.idAt(sequence);
     }
 
+    /** Whether it has the epoch that wrote a sequence, and so all later ones. A rebuilt MANIFEST makes up the first. */
+    public boolean isCompleteFrom(long sequence) {
+        return knows(sequence) && (sequence > lastOf(0) || epochs.get(0).isTagged());
+    }
+
+    /** The id of the last epoch. */
+    public long currentId() {
+        return idAt(Long.MAX_VALUE);
+    }
+
     /** The first epoch of a full history also stands for those that were discarded. */
     private boolean knows(long sequence) {
         return idAt(sequence) != UNRECORDED && (epochs.size() < MAX_EPOCHS - 1 || sequence > lastOf(0));
@@ -84,7 +94,7 @@ public record History(List<Epoch> epochs) {
 
     /** Whether this is the history of a checkpoint that has not been written to. */
     public boolean endsWithForkOf(StoreId store) {
-        return !epochs.isEmpty() && idAt(Long.MAX_VALUE) == store.high();
+        return !epochs.isEmpty() && currentId() == store.high();
     }
 
     /** The sequence ceiling that a former checkpoint started with. */
