@@ -18,6 +18,7 @@ import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.recovery.OrphanFiles;
+import io.stave.engine.recovery.StrayFiles;
 import io.stave.engine.repair.DictionaryCopies;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -266,6 +267,18 @@ public record Anomaly(
             advice = OrphanFiles.CHECKPOINT_ADVICE;
         }
         return lost(mismatch, OPEN_FAILS, advice);
+    }
+
+    /** An unlisted segment that may hold the only copy of its records. */
+    static Anomaly stray(String file) {
+        return new Anomaly(
+                Severity.HARMLESS,
+                file,
+                0,
+                "only segments that the MANIFEST lists",
+                "another one, which may hold the only copy of its records",
+                "an open keeps the file, but does not use its records",
+                StrayFiles.ADVICE);
     }
 
     /** A segment that is listed in the MANIFEST but missing. */

@@ -7,6 +7,7 @@ import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Terminal;
 import io.stave.engine.recovery.OrphanFiles;
+import io.stave.engine.recovery.StrayFiles;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,7 +39,10 @@ public final class VerifyCommand extends ReportingCommand<VerifyResult> {
             VerifyResult files = new StoreCheck(view, true, true, progress).run(null);
             List<Anomaly> anomalies = new ArrayList<>(files.anomalies());
             try {
-                OrphanFiles.check(view.directory(), view.manifest());
+                List<String> orphans = OrphanFiles.check(view.directory(), view.manifest());
+                new StrayFiles(view.directory(), view.manifest(), orphans)
+                        .list()
+                        .forEach(name -> anomalies.add(Anomaly.stray(name)));
             } catch (CorruptionException e) {
                 anomalies.add(0, Anomaly.unlisted(view.directory(), e));
             }

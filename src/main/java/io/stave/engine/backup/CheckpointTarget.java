@@ -309,7 +309,8 @@ final class CheckpointTarget implements Closeable {
                                 .distinct()
                                 .toList(),
                         segments)
-                .withDrops(source.drops());
+                .withDrops(source.drops())
+                .withLosses(source.losses());
     }
 
     /** Adds the source's history, by which an open recognizes its keydir image (I17), and an update a rollback. */

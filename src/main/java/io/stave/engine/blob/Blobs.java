@@ -186,9 +186,10 @@ public final class Blobs {
         } catch (IOException e) {
             throw failed(doing, e);
         }
-        long id = errorHandler.reporting(manifestEditor::newFileId);
+        long id = errorHandler.reporting(manifestEditor::newBlobId);
         try {
-            return BlobOutput.create(directory, storeId(), id, options.blobChunkLength());
+            return BlobOutput.create(
+                    directory, storeId(), id, manifestEditor.history().currentId(), options.blobChunkLength());
         } catch (IOException e) {
             delete(id);
             throw failed(doing, e);

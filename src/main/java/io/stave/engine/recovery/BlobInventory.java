@@ -42,6 +42,7 @@ public final class BlobInventory {
     private final KeyDirectory keydir;
     private final LiveSegments segments;
     private final Drops drops;
+    private final StrayFiles strays;
     private final long oldestUpload;
 
     private final Set<Long> files = new TreeSet<>();
@@ -55,9 +56,16 @@ public final class BlobInventory {
      * Must be called before the store accepts writes. Uploads started before {@code oldestUpload} (epoch milliseconds)
      * are discarded.
      */
-    BlobInventory(StoreDirectory directory, KeyDirectory keydir, LiveSegments segments, Drops drops, long oldestUpload)
+    BlobInventory(
+            StoreDirectory directory,
+            KeyDirectory keydir,
+            LiveSegments segments,
+            Drops drops,
+            StrayFiles strays,
+            long oldestUpload)
             throws IOException {
         this.drops = drops;
+        this.strays = strays;
         this.directory = directory;
         this.logger = new StoreLog(directory.path());
         this.obsoleteFiles = new ObsoleteFiles(directory);
@@ -85,7 +93,14 @@ public final class BlobInventory {
             keydir.forEach(Location.BLOB, location -> markReferenced(location, references));
             cleanUpUploads();
         }
-        return files.stream().filter(id -> allKnown && !referenced.contains(id)).toList();
+        List<Long> orphans = new ArrayList<>();
+        for (long id : files) {
+            if (allKnown && !referenced.contains(id) && (journals.contains(id) || !strays.keepBlob(id))) {
+                orphans.add(id);
+            }
+        }
+        strays.warn();
+        return orphans;
     }
 
     /** Deletes an orphaned blob during the open. */

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A crash can leave an unused segment, the inputs or outputs of a merge, and segments after a torn tail. None of
  * them has an id above the ceiling, or a sequence that the MANIFEST does not
  * {@linkplain ManifestEditor#lastKnownSequence know}. A file that does was written later than the MANIFEST, which is
- * therefore stale.
+ * therefore stale. Of the orphans, recovery keeps the {@link StrayFiles}.
  */
 public final class OrphanFiles {
 
@@ -47,8 +47,6 @@ public final class OrphanFiles {
     public static final String CHECKPOINT_ADVICE =
             "If a checkpoint was copied over this store, delete the file CHECKPOINT and run 'stave repair'."
                     + " If this is a checkpoint whose update was interrupted, it is intact: use 'stave restore', or update it again.";
-
-    private static final int MAX_NAMES_SHOWN = 10;
 
     private final StoreDirectory directory;
     private final Manifest manifest;
@@ -61,16 +59,17 @@ public final class OrphanFiles {
     }
 
     /**
-     * Throws like {@link #find}, for a caller without the lock. Passes if the MANIFEST has changed, since a writer may
+     * Like {@link #find}, for a caller without the lock. Finds nothing if the MANIFEST has changed, since a writer may
      * have added the files.
      */
-    public static void check(StoreDirectory directory, Manifest manifest) throws IOException {
+    public static List<String> check(StoreDirectory directory, Manifest manifest) throws IOException {
         try {
-            List<String> unused = new OrphanFiles(directory, manifest).find();
+            return new OrphanFiles(directory, manifest).find();
         } catch (CorruptionException e) {
             if (ManifestFile.isCurrent(directory, manifest)) {
                 throw e;
             }
+            return List.of();
         }
     }
 
@@ -108,12 +107,11 @@ public final class OrphanFiles {
     }
 
     private static CorruptionException stale(List<String> newer, boolean checkpoint) {
-        int named = Math.min(newer.size(), MAX_NAMES_SHOWN);
-        String more = named < newer.size() ? " and " + (newer.size() - named) + " more" : "";
+
         return new CorruptionException(
                 ManifestFile.NAME,
                 0,
-                "a manifest that covers " + String.join(", ", newer.subList(0, named)) + more,
+                "a manifest that covers " + StoreFiles.describe(newer),
                 "an older one, such as that of a backup",
                 checkpoint ? CHECKPOINT_ADVICE : ManifestFile.ADVICE);
     }

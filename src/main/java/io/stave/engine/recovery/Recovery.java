@@ -46,7 +46,7 @@ import java.util.List;
  *   <li>Delete the unusable tables of the keydir image, truncate the torn tail and sync the rest.
  *   <li>Install a MANIFEST with new upper bounds for sequences and file ids that lists every surviving segment as
  *       sealed.
- *   <li>Delete the files that it does not list.
+ *   <li>Delete the files that it does not list, except {@link StrayFiles}.
  *   <li>Map the segments.
  * </ol>
  *
@@ -105,6 +105,7 @@ public final class Recovery {
             KeydirLoad load,
             LiveSegments segments,
             BlobInventory blobs,
+            StrayFiles strays,
             List<String> left,
             List<ListedSegment> withoutHint,
             Summary summary) {}
@@ -168,7 +169,12 @@ public final class Recovery {
             load.attach(mapped);
             LiveSegments segments = new LiveSegments(mapped);
             BlobInventory blobs = new BlobInventory(
-                    directory, load.keydir(), segments, Drops.of(next.unfinishedDrops(), 0), oldestUpload);
+                    directory,
+                    load.keydir(),
+                    segments,
+                    Drops.of(next.unfinishedDrops(), 0),
+                    plan.strays(),
+                    oldestUpload);
             if (!load.isDeferred()) {
                 blobs.reconcile().forEach(blobs::deleteBlob);
                 orphansDeleted.addAll(blobs.deleted());
@@ -187,6 +193,7 @@ public final class Recovery {
                     load,
                     segments,
                     blobs,
+                    plan.strays(),
                     directory.exists(StoreFiles.OLD_KEYDIR) ? List.of(StoreFiles.OLD_KEYDIR) : List.of(),
                     withoutHint,
                     takeSummary(manifest));

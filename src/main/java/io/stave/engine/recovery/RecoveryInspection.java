@@ -51,6 +51,8 @@ final class RecoveryInspection {
         progress.begin(Phase.INSPECT, 0);
         // First, because a stale MANIFEST explains whatever else is wrong.
         List<String> orphans = new OrphanFiles(directory, manifest).find();
+        StrayFiles strays = new StrayFiles(directory, manifest, orphans);
+        orphans.removeAll(strays.list());
         UnsealedLog log = new UnsealedLog(directory, manifest.storeId(), load::visitor, progress);
         long bytesOfLog = log.bytes(active);
 
@@ -77,6 +79,7 @@ final class RecoveryInspection {
                 log.cuts(),
                 log.drops(),
                 orphans,
+                strays,
                 log.scanned(),
                 log.bytesScanned());
     }

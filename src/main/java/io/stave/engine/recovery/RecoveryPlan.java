@@ -28,6 +28,7 @@ record RecoveryPlan(
 
         DropChanges drops,
         List<String> orphans,
+        StrayFiles strays,
 
         int scanned,
         long bytesScanned) {}

@@ -3,6 +3,7 @@ package io.stave.engine.repair;
 import io.stave.CorruptionException;
 import io.stave.engine.format.manifest.History;
 import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.manifest.LossRecord;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.Provenance;
 import io.stave.engine.format.manifest.Stamp;
@@ -402,6 +403,7 @@ final class RebuildInspection {
                 intact,
                 null,
                 history,
-                hasDropped ? List.copyOf(drops.values()) : null);
+                hasDropped ? List.copyOf(drops.values()) : null,
+                merged == null ? LossRecord.NONE : merged.losses());
     }
 }

@@ -2,10 +2,12 @@ package io.stave.engine.repair;
 
 import io.stave.StoreFullException;
 import io.stave.engine.common.KeyBytes;
+import io.stave.engine.format.blob.BlobNames;
 import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.image.KeydirImage;
 import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.manifest.LossRecord;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.Drop;
@@ -19,6 +21,7 @@ import io.stave.engine.io.WritableFile;
 import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.MergedFile;
+import io.stave.engine.segments.Quarantine;
 import io.stave.engine.segments.SegmentWriter;
 import io.stave.engine.segments.StoreFiles;
 import io.stave.engine.segments.StoreLock;
@@ -26,12 +29,15 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -116,15 +122,10 @@ public final class Repair {
                 StoreLock lock = StoreLock.acquire(directory)) {
             RepairPlan plan = RepairInspection.plan(directory);
             announce.accept(plan);
-            if (plan.changesSegments()) {
-                try (StoreDirectory quarantine = RealDirectory.create(store.resolve(QUARANTINE))) {
-                    replaceSegments(directory, quarantine, plan);
-                }
+            try (StoreDirectory quarantine =
+                    plan.changesSegments() ? RealDirectory.create(store.resolve(QUARANTINE)) : null) {
+                execute(directory, quarantine, plan);
             }
-            for (String table : plan.tables()) {
-                directory.delete(table);
-            }
-            replaceHints(directory, plan);
             return plan;
         } catch (NoSpaceException e) {
             throw new StoreFullException(
@@ -134,11 +135,45 @@ public final class Repair {
         }
     }
 
+    /** {@code quarantine} is needed only if the plan changes segments. */
+    static void execute(StoreDirectory directory, @Nullable StoreDirectory quarantine, RepairPlan plan)
+            throws IOException {
+        if (plan.changesSegments()) {
+            replaceSegments(directory, Objects.requireNonNull(quarantine), plan);
+        } else if (plan.mayLoseRecords()) {
+            LossRecord losses = losses(plan, List.of());
+            ManifestFile.install(
+                    directory,
+                    plan.manifest().withSegmentIdCeiling(losses.mark()).withLosses(losses));
+        }
+        for (String table : plan.tables()) {
+            directory.delete(table);
+        }
+        replaceHints(directory, plan);
+    }
+
     static void replaceSegments(StoreDirectory directory, StoreDirectory quarantine, RepairPlan plan)
             throws IOException {
+        Set<String> leaving = new TreeSet<>(plan.replaced());
+        leaving.addAll(ManifestCheck.unlistedWithData(directory, plan.manifest()));
+        leaving.addAll(OrphanedBlobs.find(directory, plan));
         Repair repair = new Repair(directory, plan);
-        new Quarantine(directory, quarantine).keep(repair.filesToKeep());
-        repair.run();
+        new Quarantine(directory, quarantine).keep(repair.filesToKeep(leaving));
+        repair.run(leaving);
+    }
+
+    /** Returns what the new MANIFEST remembers, so that opens and backups keep other copies of the losses (I20). */
+    private static LossRecord losses(RepairPlan plan, Collection<String> leaving) {
+        Manifest manifest = plan.manifest();
+        if (!plan.mayLoseRecords()) {
+            return manifest.losses();
+        }
+        List<Long> blobs = Stream.concat(
+                        leaving.stream(), plan.losses().blobs().stream().map(KeyRecord::file))
+                .flatMapToLong(name -> BlobNames.parseBlob(name).stream())
+                .boxed()
+                .toList();
+        return manifest.losses().afterRepair(Math.max(manifest.segmentIdCeiling(), manifest.lastLoss()) + 1, blobs);
     }
 
     static void replaceHints(StoreDirectory directory, RepairPlan plan) throws IOException {
@@ -148,20 +183,19 @@ public final class Repair {
         HintRebuild.writeMissing(directory);
     }
 
-    private Set<String> filesToKeep() throws IOException {
-        Set<String> names = new TreeSet<>(plan.replaced());
+    private Set<String> filesToKeep(Set<String> leaving) {
+        Set<String> names = new TreeSet<>(leaving);
         plan.damages()
                 .forEach(damage -> names.add(HintFile.name(damage.segment().id())));
         plan.undecided().forEach(key -> names.add(key.file()));
-        names.addAll(ManifestCheck.unlistedWithData(directory, plan.manifest())); // the next open deletes them
-        names.addAll(OrphanedBlobs.find(directory, plan));
+
         if (plan.rebuild() != null) {
             names.add(ManifestFile.NAME);
         }
         return names;
     }
 
-    private void run() throws IOException {
+    private void run(Set<String> leaving) throws IOException {
         if (KeydirImage.delete(directory)) { // it knows the records that are about to be lost
             directory.forceNames();
         }
@@ -182,10 +216,12 @@ public final class Repair {
         if (plan.rebuild() != null) {
             prepareForNewManifest();
         }
-        Manifest repaired = reserved.withSegments(segments).withDrops(unfinished);
+        Manifest repaired =
+                reserved.withSegments(segments).withDrops(unfinished).withLosses(losses(plan, leaving));
         ManifestFile.install(directory, repaired);
         MergedFile.write(directory, repaired, repaired.segmentIdCeiling());
-        for (String name : plan.replaced()) {
+        segments.forEach(listed -> leaving.remove(SegmentNames.segment(listed.id()))); // an output may reuse a name
+        for (String name : leaving) {
             directory.delete(name);
         }
         for (Damage damage : plan.damages()) {

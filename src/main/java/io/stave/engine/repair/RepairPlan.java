@@ -98,6 +98,11 @@ public record RepairPlan(
         return damages.stream().anyMatch(damage -> damage.records() == null || damage.cut() != null);
     }
 
+    /** Whether a file elsewhere may have a record that the repaired store lacks. */
+    public boolean mayLoseRecords() {
+        return rebuild != null || losses.keys() > 0 || hasUnnamedLoss() || !mayHaveHeldDrops.isEmpty();
+    }
+
     /** The lost records that hints name. Tombstones take their place. */
     List<Damage.LostRecord> lostRecords() {
         return damages.stream()

@@ -265,6 +265,12 @@ public final class ManifestEditor {
         }
     }
 
+    /** Allocates the id of a blob. Its header names the current epoch, which the next open must know. */
+    public long newBlobId() {
+        persistHistory();
+        return newFileId();
+    }
+
     /** Allocates the id of a merge's output, which a repair can tell from a live segment by the {@link MergedFile}. */
     public long newOutputId() {
         mutex.lock();
@@ -338,7 +344,8 @@ public final class ManifestEditor {
         mutex.lock();
         try {
             ensureMergedFile(); // without outputs, nothing else shows that a restored store has merged (I16)
-            edit(m -> replace(m.withForced(forced), inputs, outputs));
+            edit(m -> replace(m.withForced(forced), inputs, outputs)
+                    .withLosses(m.losses().afterMerge(inputs)));
             writeMergedFile();
         } finally {
             mutex.unlock();

@@ -68,7 +68,16 @@ public final class StoreFiles {
 
     private static final Pattern FOREIGN_MANIFEST = Pattern.compile("MANIFEST-[0-9]+");
 
+    private static final int MAX_NAMES_SHOWN = 10;
+
     private StoreFiles() {}
+
+    /** Lists the first few names, for a message. */
+    public static String describe(List<String> names) {
+        int named = Math.min(names.size(), MAX_NAMES_SHOWN);
+        String more = named < names.size() ? " and " + (names.size() - named) + " more" : "";
+        return String.join(", ", names.subList(0, named)) + more;
+    }
 
     /** Returns the kind of a name, or null if a store leaves such a file alone. */
     public static @Nullable Kind kindOf(String name) {

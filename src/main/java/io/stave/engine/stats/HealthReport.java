@@ -7,6 +7,7 @@ import io.stave.engine.common.RecoverableErrors.Work;
 import io.stave.engine.disk.DiskSpace;
 import io.stave.engine.format.compression.ZstdLibrary;
 import io.stave.engine.io.ForceFailedException;
+import io.stave.engine.recovery.StrayFiles;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.storage.Storage;
@@ -14,12 +15,13 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Builds the result of {@code Stave.health()}. Takes no locks and has no side effects. Queries the file system once,
- * and for hard links if space is low.
+ * for each stray file, and for hard links if space is low.
  */
 public final class HealthReport {
 
@@ -27,12 +29,14 @@ public final class HealthReport {
     private final BackgroundErrorHandler errorHandler;
     private final DiskSpace space;
     private final LiveSegments segments;
+    private final StrayFiles strays;
 
     public HealthReport(Storage storage) {
         this.store = storage.directory.path();
         this.errorHandler = storage.errorHandler;
         this.space = storage.space;
         this.segments = storage.segments;
+        this.strays = storage.recovered.strays();
     }
 
     public StoreHealth ofClosed() {
@@ -52,6 +56,7 @@ public final class HealthReport {
         }
         problems.addAll(errorHandler.recoverable().messages());
         reportDamage(problems);
+        Optional.ofNullable(strays.problem()).ifPresent(problems::add);
         boolean writable = !errorHandler.failed() && !errorHandler.recoverable().failing(Work.WRITES);
         return new StoreHealth(true, true, writable, lastForceSucceeded(), room, problems);
     }

@@ -145,7 +145,7 @@ class BlobInventoryTest extends BlobStore {
     @Test
     void blobOfAnotherStoreIsRejected() throws IOException {
         closeStore();
-        BlobOutput.create(directory, new StoreId(1, 2), 1, CHUNK).close();
+        BlobOutput.create(directory, new StoreId(1, 2), 1, 0, CHUNK).close();
         assertRefused();
         assertEquals(1, blobs().size());
         resetStore();

@@ -17,13 +17,7 @@ public final class SimulatedRepair {
             throws IOException {
         RepairPlan plan = RepairInspection.plan(store);
         announce.accept(plan);
-        if (plan.changesSegments()) {
-            Repair.replaceSegments(store, quarantine, plan);
-        }
-        for (String table : plan.tables()) {
-            store.delete(table);
-        }
-        Repair.replaceHints(store, plan);
+        Repair.execute(store, quarantine, plan);
         return plan;
     }
 }

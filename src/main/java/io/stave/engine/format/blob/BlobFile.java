@@ -21,6 +21,9 @@ public final class BlobFile implements Closeable {
     /** The format version that is written, and the highest that can be read. */
     public static final int VERSION = 1;
 
+    /** The offset in the header of the id of the epoch that created the file, or of 0. It follows the nonce. */
+    public static final int EPOCH_OFFSET = FileHeader.FIELDS_OFFSET + 8;
+
     private final BlobReference reference;
     private final ReadableFile file;
     private final BlobTable table;

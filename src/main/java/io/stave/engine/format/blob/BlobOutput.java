@@ -30,10 +30,10 @@ public final class BlobOutput implements Closeable {
         this.table = new BlobTable(storeId, id, 16);
     }
 
-    /** Creates the file and writes its header. */
-    public static BlobOutput create(StoreDirectory directory, StoreId storeId, long id, int chunkLength)
+    /** Creates the file and writes its header, with the id of the writer's epoch. */
+    public static BlobOutput create(StoreDirectory directory, StoreId storeId, long id, long epoch, int chunkLength)
             throws IOException {
-        return withHeader(directory, storeId, id, chunkLength, directory.create(BlobNames.blob(id)));
+        return withHeader(directory, storeId, id, epoch, chunkLength, directory.create(BlobNames.blob(id)));
     }
 
     /**
@@ -42,14 +42,16 @@ public final class BlobOutput implements Closeable {
      */
     public static BlobOutput reopen(StoreDirectory directory, StoreId storeId, long id, int chunkLength)
             throws IOException {
-        return withHeader(directory, storeId, id, chunkLength, directory.reopen(BlobNames.blob(id)));
+        return withHeader(directory, storeId, id, 0, chunkLength, directory.reopen(BlobNames.blob(id)));
     }
 
     private static BlobOutput withHeader(
-            StoreDirectory directory, StoreId storeId, long id, int chunkLength, WritableFile file) throws IOException {
+            StoreDirectory directory, StoreId storeId, long id, long epoch, int chunkLength, WritableFile file)
+            throws IOException {
         try {
             ByteBuffer header = FileHeader.begin(BlobFile.MAGIC, BlobFile.VERSION, storeId, id);
             header.putLong(FileHeader.FIELDS_OFFSET, directory.newNonce());
+            header.putLong(BlobFile.EPOCH_OFFSET, epoch);
             FileHeader.writeChecksum(header);
             file.write(header, 0);
             return new BlobOutput(directory, storeId, id, chunkLength, file);

@@ -21,11 +21,12 @@ import org.jspecify.annotations.Nullable;
  *     stale
  * @param origins the stores whose segments this store inherited through checkpoints. Files from any other store are
  *     foreign
- * @param segments the live segments in id order. Recovery ignores and deletes all other segment files
+ * @param segments the live segments in id order. Recovery ignores all other segment files
  * @param retention the tombstone retention state of the change feed, or null if unknown
  * @param history which open of the store wrote which sequences
  * @param drops the drops that the sealed segments begin and do not end, oldest first. Null if the store has never
  *     dropped a range, and therefore keeps its older format
+ * @param losses what repairs have lost
  */
 public record Manifest(
         StoreId storeId,
@@ -37,7 +38,8 @@ public record Manifest(
         List<ListedSegment> segments,
         @Nullable RetentionState retention,
         History history,
-        @Nullable List<Drop> drops) {
+        @Nullable List<Drop> drops,
+        LossRecord losses) {
 
     /**
      * Sorts the segments and validates them against the ceilings.
@@ -95,7 +97,8 @@ public record Manifest(
                 segments,
                 null,
                 History.NONE,
-                null);
+                null,
+                LossRecord.NONE);
     }
 
     /** Returns the first manifest of a new store: no segments, nothing reserved. */
@@ -148,26 +151,50 @@ public record Manifest(
 
     /** Returns a copy of the same generation, with a new retention state. */
     public Manifest withRetention(@Nullable RetentionState nowKept) {
-        return copy(nowKept, history, drops);
+        return copy(nowKept, history, drops, losses);
     }
 
     /** Returns a copy of the same generation, with a new history. */
     public Manifest withHistory(History next) {
-        return copy(retention, next, drops);
+        return copy(retention, next, drops, losses);
     }
 
     /** Returns a copy of the same generation, with other drops. */
     public Manifest withDrops(@Nullable List<Drop> unfinished) {
-        return copy(retention, history, unfinished);
+        return copy(retention, history, unfinished, losses);
+    }
+
+    /** Returns a copy of the same generation, with another record of losses. */
+    public Manifest withLosses(LossRecord record) {
+        return copy(retention, history, drops, record);
+    }
+
+    /** 0, or a number that rises with each repair that may have lost records. A checkpoint has that of its source. */
+    public long lastLoss() {
+        return losses.mark();
     }
 
     private Manifest copy(
             long newGeneration, long maxSequence, long maxSegmentId, List<ListedSegment> listed, History epochs) {
         return new Manifest(
-                storeId, secret, newGeneration, maxSequence, maxSegmentId, origins, listed, retention, epochs, drops);
+                storeId,
+                secret,
+                newGeneration,
+                maxSequence,
+                maxSegmentId,
+                origins,
+                listed,
+                retention,
+                epochs,
+                drops,
+                losses);
     }
 
-    private Manifest copy(@Nullable RetentionState newRetention, History newHistory, @Nullable List<Drop> newDrops) {
+    private Manifest copy(
+            @Nullable RetentionState newRetention,
+            History newHistory,
+            @Nullable List<Drop> newDrops,
+            LossRecord newLosses) {
         return new Manifest(
                 storeId,
                 secret,
@@ -178,7 +205,8 @@ public record Manifest(
                 segments,
                 newRetention,
                 newHistory,
-                newDrops);
+                newDrops,
+                newLosses);
     }
 
     /** Returns a copy of the same generation, with the drops of newly sealed segments. */

@@ -319,7 +319,8 @@ final class ManifestFormat {
                     notes.stamp(segments),
                     retention,
                     history,
-                    null);
+                    null,
+                    notes.losses());
         } catch (IllegalArgumentException e) {
             throw invalid(name, BODY_OFFSET, e);
         }

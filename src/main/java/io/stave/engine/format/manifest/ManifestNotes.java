@@ -15,19 +15,38 @@ final class ManifestNotes {
     /** The low half of a segment's id in the high half of the value, and its {@link Stamp} in the low half. */
     private static final long STAMP = FileHeader.magic("STAVESTP");
 
+    // The components of the LossRecord.
+    private static final long LOSS = FileHeader.magic("STAVELOS");
+    private static final long LOST_BLOB = FileHeader.magic("STAVELBL");
+    private static final long MERGED = FileHeader.magic("STAVEMRG");
+
+    private static final List<Long> TAGS = List.of(STAMP, LOSS, LOST_BLOB, MERGED);
+
     /** Leaves room for the other entries. Of more segments, the oldest have no stamp. */
     private static final int MAX_STAMPS = ManifestFormat.MAX_ORIGINS - 1000;
 
-    private final Map<Integer, Integer> stamps = new HashMap<>();
+    private final List<StoreId> entries = new ArrayList<>();
 
     private ManifestNotes() {}
 
     /** Appends the notes of a manifest to its origins. */
     static void add(Manifest manifest, List<StoreId> origins) {
+        LossRecord losses = manifest.losses();
+        if (losses.mark() > 0) {
+            origins.add(new StoreId(LOSS, losses.mark()));
+        }
+        add(LOST_BLOB, losses.blobs(), origins);
+        add(MERGED, losses.merged(), origins);
         for (ListedSegment segment : manifest.segments()) {
             if (segment.stamp() != Stamp.NONE) {
                 origins.add(new StoreId(STAMP, segment.id() << Integer.SIZE | Integer.toUnsignedLong(segment.stamp())));
             }
+        }
+    }
+
+    private static void add(long tag, List<Long> values, List<StoreId> origins) {
+        for (long value : values) {
+            origins.add(new StoreId(tag, value));
         }
     }
 
@@ -45,16 +64,31 @@ final class ManifestNotes {
         List<StoreId> entries = List.copyOf(origins);
         origins.clear();
         for (StoreId entry : entries) {
-            if (entry.high() == STAMP) {
-                notes.stamps.put((int) (entry.low() >>> Integer.SIZE), (int) entry.low());
-            } else {
-                origins.add(entry);
-            }
+            (TAGS.contains(entry.high()) ? notes.entries : origins).add(entry);
         }
         return notes;
     }
 
+    private List<Long> values(long tag) {
+        List<Long> values = new ArrayList<>();
+        for (StoreId entry : entries) {
+            if (entry.high() == tag) {
+                values.add(entry.low());
+            }
+        }
+        return values;
+    }
+
+    LossRecord losses() {
+        List<Long> marks = values(LOSS);
+        return marks.isEmpty() ? LossRecord.NONE : new LossRecord(marks.get(0), values(LOST_BLOB), values(MERGED));
+    }
+
     List<ListedSegment> stamp(List<ListedSegment> segments) {
+        Map<Integer, Integer> stamps = new HashMap<>();
+        for (long value : values(STAMP)) {
+            stamps.put((int) (value >>> Integer.SIZE), (int) value);
+        }
         List<ListedSegment> stamped = new ArrayList<>(segments.size());
         for (ListedSegment segment : segments) {
             stamped.add(segment.withStamp(stamps.getOrDefault((int) segment.id(), Stamp.NONE)));
