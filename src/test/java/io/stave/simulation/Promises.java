@@ -12,7 +12,6 @@ import io.stave.SegmentStats;
 import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.StaveException;
-import io.stave.StoreFullException;
 import io.stave.StoreHealth;
 import io.stave.StoredRecord;
 import io.stave.engine.ReadOnlyEngine;
@@ -180,20 +179,13 @@ final class Promises {
         run.reach(Milestone.FULL_DISK_EMPTIED);
     }
 
-    /** One batch can make a segment too long for the reserve. A merge may fail on that once it has freed the disk. */
     private void mergeFullDisk() {
         run.log("merge");
         try {
             run.store().merge();
         } catch (StaveException e) {
             List<SegmentStats> segments = run.store().stats().segments();
-            long reserve = run.configuration.volumeBytes() / 8;
-            boolean tooLong = segments.stream().anyMatch(one -> one.liveBytes() + one.tombstoneBytes() > reserve);
-            if (!(e instanceof StoreFullException
-                    && tooLong
-                    && run.store().health().ready())) {
-                throw new AssertionError("the way out of a full disk, with " + segments, e);
-            }
+            throw new AssertionError("the way out of a full disk, with " + segments, e);
         }
     }
 

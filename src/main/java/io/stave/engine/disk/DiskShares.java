@@ -5,6 +5,7 @@ import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * The disk space that puts must leave free, in bytes, by what it is reserved for. See {@link DiskSpace}.
@@ -21,7 +22,7 @@ record DiskShares(long merge, long deletes, long hints, long hintInFlight, long 
     /** An extra 1/N of the merge output is reserved for its hint and for records that turn out to be longer. */
     static final int HINT_SHARE = 4;
 
-    /** Merges and deletes together get at most 1/N of the volume. */
+    /** Merges and deletes together get at most 1/N of the volume, unless there are {@link LongSegments}. */
     private static final int VOLUME_SHARES = 8;
 
     /**
@@ -47,31 +48,69 @@ record DiskShares(long merge, long deletes, long hints, long hintInFlight, long 
     private static final long MIN_VOLUME_FOR_LIBRARY = 64 << 20;
 
     /**
+     * The longest copy that a merge may have to make, in bytes.
+     *
+     * @param capped gets room up to the usual maximum of the share
+     * @param uncapped gets room in any case; 0 unless there are {@link LongSegments}
+     */
+    record Copies(long capped, long uncapped) {
+
+        static Copies of(List<Segment> inputs, Predicate<Segment> reserved) {
+            long capped = 0;
+            long uncapped = 0;
+            for (Segment input : inputs) {
+                capped = Math.max(capped, MergeSpace.maxBytesToCopy(input));
+                if (reserved.test(input)) {
+                    uncapped = Math.max(uncapped, input.liveBytes());
+                }
+            }
+            return new Copies(capped, uncapped);
+        }
+
+        /** Adds a segment with {@code bytes} of live records. */
+        Copies with(long bytes, SegmentSizing sizing) {
+            return new Copies(Math.max(capped, bytes), Math.max(uncapped, bytes > sizing.maxRoutineCopy() ? bytes : 0));
+        }
+    }
+
+    /**
      * Computes the shares for a store with these segments, allowing for a running merge round.
      *
      * @param drops what MANIFESTs need for the unfinished drops. It has no maximum, since an open needs it too
      */
     static DiskShares of(
-            LiveSegments segments, SegmentSizing sizing, long volume, MergeSpace round, long hintInFlight, long drops) {
+            LiveSegments segments,
+            SegmentSizing sizing,
+            Copies copies,
+            long volume,
+            MergeSpace round,
+            long hintInFlight,
+            long drops) {
         long length = sizing.now();
         long maxBytes = volume / VOLUME_SHARES;
         long deletes = Math.min(Math.max(length / DELETES_SHARE, MIN_DELETE_BYTES), maxBytes / DELETES_SHARE);
-        long copies = length;
         long hints = 0;
         boolean compressed = false;
         for (Segment segment : segments.list()) {
-            copies = Math.max(copies, MergeSpace.maxBytesToCopy(segment));
             compressed |= segment.isCompressed();
             hints += segment.hint().pendingBytes();
         }
-        long merge = copies + copies / HINT_SHARE + mergeOverhead(segments, volume) + slack(volume);
+        long overhead = mergeOverhead(segments, volume) + slack(volume);
+        long merge = Math.min(withHint(Math.max(length, copies.capped)) + overhead, maxBytes - deletes);
+        if (copies.uncapped > 0) {
+            merge = Math.max(merge, withHint(copies.uncapped) + overhead);
+        }
         return new DiskShares(
-                Math.max(0, Math.min(merge, maxBytes - deletes) - round.lent()) + round.pendingBytes + drops,
+                Math.max(0, merge - round.lent()) + round.pendingBytes + drops,
                 deletes,
                 hints,
                 hintInFlight,
                 Math.min(MARGIN, volume / MARGIN_VOLUME_SHARES),
                 compressed && volume >= MIN_VOLUME_FOR_LIBRARY ? ZstdLibrary.UNPACKED_BYTES : 0);
+    }
+
+    static long withHint(long copy) {
+        return copy + copy / HINT_SHARE;
     }
 
     /** The space a merge needs in addition to its output and hint. */

@@ -5,13 +5,16 @@ import io.stave.DiskRoom.Level;
 import io.stave.StoreFullException;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.StoreLog;
+import io.stave.engine.disk.DiskShares.Copies;
 import io.stave.engine.disk.MergeSpace.Reservation;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.segments.LiveSegments;
+import io.stave.engine.segments.Segment;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
@@ -30,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li><i>A merge</i> must write its output, a hint and a MANIFEST before it can delete an input. It needs room for
- *       one new segment, or for the longest existing one.
+ *       one new segment, or for the longest existing one. A batch that will be longer still must leave room for its
+ *       copy.
  *   <li><i>Deletes</i> write tombstones, plus hint entries of the same size, and free nothing until the next merge.
  *   <li><i>Hints</i> for unsealed segments, and those found missing at open, are written after their records.
  *   <li><i>The margin</i> covers partially filled blocks and the STATS file.
@@ -63,6 +67,7 @@ public final class DiskSpace {
     private final StoreLog logger;
     private final MergeSpace round;
     private final HardLinks links;
+    private final LongSegments longSegments;
 
     /** Deletes files that only save time, and returns whether there were any. */
     private volatile BooleanSupplier evictCache = () -> false;
@@ -72,6 +77,9 @@ public final class DiskSpace {
 
     /** Estimated bytes still available to puts. */
     private long left = Long.MAX_VALUE;
+
+    /** The merge share has room for a copy of at least this length. */
+    private long coveredCopy;
 
     /** The threshold below which puts are throttled. */
     private long near;
@@ -114,10 +122,25 @@ public final class DiskSpace {
         this.logger = new StoreLog(directory.path());
         this.round = new MergeSpace(directory);
         this.links = new HardLinks(directory, segments::list);
+        this.longSegments = new LongSegments(segments, sizing);
     }
 
     private DiskShares shares() {
-        return DiskShares.of(segments, sizing, file.volumeBytes(), round, hintInFlight, shareOfDrops(0));
+        return shares(Copies.of(segments.list(), longSegments::isReserved));
+    }
+
+    /** How much the merge share grows with a segment from which a merge may have to copy {@code bytes}. */
+    private long growthForCopy(long bytes) {
+        if (bytes <= sizing.now()) {
+            return 0;
+        }
+        Copies copies = Copies.of(segments.list(), longSegments::isReserved);
+        return Math.max(
+                0, shares(copies.with(bytes, sizing)).merge() - shares(copies).merge());
+    }
+
+    private DiskShares shares(Copies copies) {
+        return DiskShares.of(segments, sizing, copies, file.volumeBytes(), round, hintInFlight, shareOfDrops(0));
     }
 
     /** A merge can do without its hint, so drops need a share of their own only beyond the room for that. */
@@ -139,6 +162,10 @@ public final class DiskSpace {
         return round;
     }
 
+    public LongSegments longSegments() {
+        return longSegments;
+    }
+
     public HardLinks links() {
         return links;
     }
@@ -147,9 +174,10 @@ public final class DiskSpace {
      * Throws if there is no space to append {@code bytes}. An {@code urgent} append may use the share for deletes.
      *
      * @param later the bytes that the append adds to its segment's hint and to MANIFESTs
+     * @param copy the bytes that a merge may have to copy in order to reclaim a part of the append
      */
-    public void admit(long bytes, long later, boolean urgent) throws IOException {
-        long needed = bytes + later;
+    public void admit(long bytes, long later, long copy, boolean urgent) throws IOException {
+        long needed = bytes + later + (copy > coveredCopy ? growthForCopy(copy) : 0);
         left -= Math.min(left, needed);
         if (needed <= credit) {
             credit -= needed;
@@ -158,7 +186,9 @@ public final class DiskSpace {
         DiskShares shares = shares();
         long all = freeFor(needed, shares);
         long spendable = all - shares.floorForPuts();
-        near = LOW_SPACE_SEGMENTS * sizing.now();
+        longSegments.sawRoom(forCopies(all));
+        coveredCopy = sizing.now();
+        near = LOW_SPACE_SEGMENTS * coveredCopy;
         left = Math.max(0, spendable - needed);
         credit = left / 2;
         if (left < near || reportedLevel.get() != Level.AMPLE) {
@@ -183,12 +213,38 @@ public final class DiskSpace {
         round.deleting.lock();
         round.mutex.lock();
         try {
-            DiskShares shares = shares();
-            return file.all() + (urgent ? rootReservedBytes() - shares.floorForDeletes() : -shares.floorForPuts());
+            return urgent ? spendableByDeletes() : file.all() - shares().floorForPuts();
         } finally {
             round.mutex.unlock();
             round.deleting.unlock();
         }
+    }
+
+    /** Deletes leave no room for a copy that is needless or impossible, since only they can free that segment. */
+    private long spendableByDeletes() throws IOException {
+        long available = available();
+        long maxCopy = hasReplacedSegments() ? Long.MAX_VALUE : available + round.lent();
+        List<Segment> inputs = segments.list().stream()
+                .filter(segment -> !LongSegments.isOneRecord(segment) && segment.liveBytes() <= maxCopy)
+                .toList();
+        return available
+                - shares(Copies.of(inputs, longSegments::wasAlwaysReserved)).floorForDeletes();
+    }
+
+    /** Whether the inputs of earlier merges still take space. */
+    private boolean hasReplacedSegments() {
+        return segments.all().size() != segments.list().size();
+    }
+
+    /** The longest output that fits into {@code available} bytes with its hint and a MANIFEST. */
+    private long forCopies(long available) {
+        long room = Math.max(0, available - mergeOverhead());
+        return room - room / (DiskShares.HINT_SHARE + 1);
+    }
+
+    /** Whether the active segment may be extended to {@code length}, which the merge share then has to cover. */
+    public boolean mayExtendTo(long length) {
+        return left >= length + DiskShares.withHint(length);
     }
 
     /**
@@ -324,14 +380,13 @@ public final class DiskSpace {
     public record MergeRoom(Level pressure, long forCopies, long spare, long volume) {}
 
     public MergeRoom mergeRoom() throws IOException {
-        boolean relievable = segments.all().size() == segments.list().size();
+        boolean relievable = !hasReplacedSegments();
         DiskShares shares = shares();
         long all = file.all();
         long forRoot = rootReservedBytes();
-        long room = Math.max(0, all + forRoot - mergeOverhead());
         return new MergeRoom(
                 relievable ? pressure(shares, all, forRoot) : Level.AMPLE,
-                room - room / (DiskShares.HINT_SHARE + 1),
+                forCopies(all + forRoot),
                 Math.max(0, all - shares.floorForPuts()),
                 file.volumeBytes());
     }
@@ -460,8 +515,9 @@ public final class DiskSpace {
     public void refill() {
         file.discardIfSparse();
         try {
+            long all = freeFor(0, shares());
+            longSegments.sawRoom(forCopies(all));
             DiskShares shares = shares();
-            long all = freeFor(0, shares);
             boolean tight = all < (file.bytes() > 0 ? 2L : 1L) * TIGHT_FACTOR * shares.reserve();
             report(shares, all);
             if (tight) {

@@ -36,9 +36,15 @@ public final class SegmentSizing {
     private static final int SHARES_OF_A_SEGMENT = 16;
     private static final long MIN_LENGTH_ON_SMALL_VOLUME = 64 << 10;
 
+    /** The usual maximum of the merge share suffices to copy 1/N of the volume. */
+    private static final int COPY_VOLUME_SHARES = 16;
+
+    private static final long MIN_OUTPUT_LENGTH_ON_SMALL_VOLUME = 512 << 10;
+
     private final LiveSegments segments;
     private final MergePolicy policy;
     private final long maxLength;
+    private final long maxRoutineCopy;
     private final DeletionTimes deletions = new DeletionTimes(this::now);
 
     /** {@code option} is the configured segment length and {@code volume} the size of the volume, both in bytes. */
@@ -46,6 +52,20 @@ public final class SegmentSizing {
         this.segments = segments;
         this.policy = policy;
         this.maxLength = Math.min(option, Math.max(MIN_LENGTH_ON_SMALL_VOLUME, volume / VOLUME_SHARES));
+        this.maxRoutineCopy = Math.max(maxLength, volume / COPY_VOLUME_SHARES);
+    }
+
+    /** Segments with more live bytes than this are {@link LongSegments}. */
+    long maxRoutineCopy() {
+        return maxRoutineCopy;
+    }
+
+    /**
+     * The length at which a merge splits a longer input. It is at least 4 MiB if the volume allows, because each output
+     * repeats the header and up to 128 KiB of dictionary records.
+     */
+    long maxOutputLength() {
+        return Math.max(maxLength, Math.min(MIN_LENGTH, Math.max(maxRoutineCopy, MIN_OUTPUT_LENGTH_ON_SMALL_VOLUME)));
     }
 
     /** The maximum segment length, unless a single record or batch is longer. */
@@ -86,12 +106,11 @@ public final class SegmentSizing {
 
     /**
      * The length limit for the outputs of a merge: at least {@link #now}, which is what merges are planned with, unless
-     * deletions are slow. A longer input is split only if it exceeds the maximum, and into no less than 4 MiB, because
-     * each output repeats the header and up to 128 KiB of dictionary records.
+     * deletions are slow.
      */
     public long ofMerge(List<Segment> inputs) {
         long longest = inputs.stream().mapToLong(Segment::length).reduce(now(), Math::max);
-        return Math.min(Math.min(longest, Math.max(maxLength, MIN_LENGTH)), deletable(deletions, stored()));
+        return Math.min(Math.min(longest, maxOutputLength()), deletable(deletions, stored()));
     }
 
     /** Where these are slow, {@link #ofLog} and {@link #ofMerge} are shorter. Merges are planned as before. */

@@ -124,6 +124,7 @@ public final class ActiveLog implements AutoCloseable {
             space.admit(
                     bytes,
                     group.hintBytes() + space.growthForDrops(ManifestEditor.DROP_COPIES * listed),
+                    bytesToCopy(group),
                     group.puts() == 0);
             appender = appenderFor(group, bytes);
             appender.reserve(bytes);
@@ -145,6 +146,15 @@ public final class ActiveLog implements AutoCloseable {
         hints.note(group);
         budget.appended(group.count(), group.hintBytes(), group.bytes());
         return appender.segment();
+    }
+
+    /** What a merge may have to copy in order to reclaim one of the records. */
+    private static long bytesToCopy(GroupRecords group) {
+        long bytes = 0;
+        for (int i = group.nextKey(0); i < group.count(); i = group.nextKey(i + 1)) {
+            bytes += group.isTombstone(i) ? 0 : group.length(i);
+        }
+        return group.count() > 1 ? bytes : 0;
     }
 
     private StaveException failed(IOException e) {
@@ -199,6 +209,9 @@ public final class ActiveLog implements AutoCloseable {
      * Returns whether {@code bytes} now fit.
      */
     private boolean extend(SegmentAppender full, long bytes) {
+        if (!space.mayExtendTo(full.position() + bytes)) {
+            return false;
+        }
         return full.stretch(bytes, sizing.ofGroups(bytes))
                 || (next.inProgress() && full.stretch(bytes, Math.min(full.maxCapacity(), sizing.maxLength())));
     }

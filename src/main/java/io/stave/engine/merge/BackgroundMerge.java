@@ -345,13 +345,15 @@ public final class BackgroundMerge {
     private void round(MergePlan plan, Level pressure) {
         Priority routine = converting ? Priority.CONVERSION : Priority.BACKGROUND;
         Priority paced = pressure == Level.AMPLE ? routine : Priority.URGENT;
+        int toSplit = store.space.longSegments().toSplit().size();
         MergeCounters counters = merger.round(plan, catchingUp ? Priority.FOREGROUND : paced);
         if (!counters.inputs.isEmpty()) {
             withoutGain.clear();
         }
         withoutGain.addAll(counters.withoutGain);
         counters.unreadable.forEach(id -> exclude(id, UNREADABLE));
-        if (counters.bytesReclaimed() > 0) {
+        if (counters.bytesReclaimed() > 0
+                || store.space.longSegments().toSplit().size() < toSplit) {
             gainfulRounds.incrementAndGet();
         }
     }
@@ -369,6 +371,10 @@ public final class BackgroundMerge {
             return refusal == null || refusal.until - now <= 0 ? null : refusal.reason;
         };
         MergePlan plan = dying.plan(room.pressure(), waiting -> inputs.forGarbage(policy, room, refused, waiting));
+        if (plan.isEmpty() && !catchingUp && room.pressure() != Level.AMPLE) {
+            MergePlan split = inputs.forSplit(room, refused);
+            plan = split.isEmpty() ? plan : split;
+        }
         // No open should wait for a whole store to be compressed or decompressed.
         MergePlan conversion = plan.isEmpty() && !catchingUp ? inputs.forConversion(room, refused) : plan;
         converting = plan.isEmpty() && !conversion.isEmpty();

@@ -100,7 +100,29 @@ public final class MergeInputs {
         ToLongFunction<Segment> cost = input -> CompressionPolicy.bytesToCopy(input, compress);
         List<Segment> fitting =
                 waiting.stream().filter(one -> cost.applyAsLong(one) <= budget).toList();
-        List<Segment> round = firstWithin(fitting, cost, Math.min(budget, sizing.now()));
+        return planOf(firstWithin(fitting, cost, Math.min(budget, sizing.now())));
+    }
+
+    /** Plans a background round that splits a long segment, so that puts can use the space reserved for its copy. */
+    MergePlan forSplit(MergeRoom room, LongFunction<@Nullable String> refused) {
+        LongFunction<@Nullable String> unavailable = orHome(reads.drops().homes(), refused);
+        return planOf(space.longSegments().toSplit().stream()
+                .filter(segment -> segment.state() == Segment.State.SEALED && unavailable.apply(segment.id()) == null)
+                .filter(segment -> segment.liveBytes() <= room.forCopies())
+                .limit(1)
+                .toList());
+    }
+
+    /** Whether a round of a manual merge should be skipped, because it has neither room nor anything to reclaim. */
+    boolean isFutile(List<Segment> round) throws IOException {
+        Segment first = round.get(0);
+        return round.size() == 1
+                && space.longSegments().isAllLive(first)
+                && first.isCompressed() == compression.compresses()
+                && first.liveBytes() > space.mergeRoom().forCopies();
+    }
+
+    private static MergePlan planOf(List<Segment> round) {
         return new MergePlan(
                 round.stream().map(Segment::stats).toList(),
                 round.stream().mapToLong(MergeSpace::maxBytesToCopy).sum(),

@@ -194,7 +194,9 @@ public final class Merger {
     private void runAll(List<Segment> remaining, MergeCounters merged) throws IOException {
         while (!remaining.isEmpty()) {
             List<Segment> round = inputs.nextRound(remaining);
-            run(round, remaining, merged, Priority.FOREGROUND);
+            if (!inputs.isFutile(round)) {
+                run(round, remaining, merged, Priority.FOREGROUND);
+            }
             remaining.removeAll(round);
             settle();
         }
@@ -356,7 +358,9 @@ public final class Merger {
         try {
             space.round().begin(selected);
             round.copy();
-            if (!round.reclaims() && !inputs.compression().converts(encoding)) {
+            boolean splits = round.outputs().size() > 1
+                    && !Collections.disjoint(selected, space.longSegments().toSplit());
+            if (!round.reclaims() && !splits && !inputs.compression().converts(encoding)) {
                 markEvaluated(selected);
                 selected.forEach(input -> merged.withoutGain.add(input.id()));
                 discard(round, copies, null);

@@ -100,14 +100,14 @@ class DiskSpaceTest {
     @Test
     void writeIsAdmittedIfReservedDiskSpaceStaysFree() throws IOException {
         directory.usable(KEPT + 1000);
-        space.admit(1000, 0, false);
+        space.admit(1000, 0, 0, false);
         assertEquals(0, refusals.get());
     }
 
     @Test
     void writeIsRejectedIfItNeedsReservedDiskSpace() {
         directory.usable(KEPT + 1000);
-        StoreFullException full = assertThrows(StoreFullException.class, () -> space.admit(1001, 0, false));
+        StoreFullException full = assertThrows(StoreFullException.class, () -> space.admit(1001, 0, 0, false));
         assertTrue(full.getMessage().contains("1001") && full.getMessage().contains("1000"), full.getMessage());
         assertEquals(1, refusals.get(), "the rejection triggers a merge");
     }
@@ -115,8 +115,8 @@ class DiskSpaceTest {
     @Test
     void freeSpaceCheckCountsTheWritesHintEntry() throws IOException {
         directory.usable(KEPT + 1000);
-        assertThrows(StoreFullException.class, () -> space.admit(980, 21, false));
-        space.admit(980, 20, false);
+        assertThrows(StoreFullException.class, () -> space.admit(980, 21, 0, false));
+        space.admit(980, 20, 0, false);
     }
 
     @Test
@@ -125,20 +125,20 @@ class DiskSpaceTest {
         active.hint().addPendingBytes(700);
         space = space(SEGMENT, active);
         directory.usable(merge(SEGMENT, 1) + DELETES + MARGIN + 1000);
-        assertThrows(StoreFullException.class, () -> space.admit(301, 0, false));
-        space.admit(300, 0, false);
+        assertThrows(StoreFullException.class, () -> space.admit(301, 0, 0, false));
+        space.admit(300, 0, 0, false);
     }
 
     @Test
     void deletesMayUseDiskSpaceThatPutsMayNot() throws IOException {
         directory.usable(KEPT);
-        assertThrows(StoreFullException.class, () -> space.admit(1, 0, false));
-        space.admit(DELETES + MARGIN - 100, 100, true);
+        assertThrows(StoreFullException.class, () -> space.admit(1, 0, 0, false));
+        space.admit(DELETES + MARGIN - 100, 100, 0, true);
         directory.usable(MERGE + 100);
-        space.admit(50, 50, true);
+        space.admit(50, 50, 0, true);
         assertThrows(
                 StoreFullException.class,
-                () -> space.admit(51, 50, true),
+                () -> space.admit(51, 50, 0, true),
                 "the remaining space is reserved for merges");
     }
 
@@ -148,9 +148,9 @@ class DiskSpaceTest {
         space.round().begin(List.of(sealed(80_000, 60_000)));
         space.reserveOutput(60_000).written();
         directory.usable(KEPT - 60_000 + 1000);
-        space.admit(1000, 0, false);
+        space.admit(1000, 0, 0, false);
         space.round().end();
-        assertThrows(StoreFullException.class, () -> space.admit(1, 0, false));
+        assertThrows(StoreFullException.class, () -> space.admit(1, 0, 0, false));
     }
 
     /** Otherwise puts could claim the same space, which is free until the merge writes it. */
@@ -159,14 +159,14 @@ class DiskSpaceTest {
         space.round().begin(List.of(sealed(80_000, 60_000)));
         Reservation reserved = space.reserveOutput(60_000);
         directory.usable(MERGE + 100);
-        assertThrows(StoreFullException.class, () -> space.admit(101, 0, true));
-        space.admit(100, 0, true);
+        assertThrows(StoreFullException.class, () -> space.admit(101, 0, 0, true));
+        space.admit(100, 0, 0, true);
         reserved.close();
-        assertThrows(StoreFullException.class, () -> space.admit(101, 0, true));
+        assertThrows(StoreFullException.class, () -> space.admit(101, 0, 0, true));
         space.reserveOutput(60_000).written();
         directory.usable(MERGE - 60_000 + 100);
-        assertThrows(StoreFullException.class, () -> space.admit(101, 0, true));
-        space.admit(100, 0, true);
+        assertThrows(StoreFullException.class, () -> space.admit(101, 0, 0, true));
+        space.admit(100, 0, 0, true);
     }
 
     /** Otherwise it would briefly count twice: as about to be freed, and as free. */
@@ -177,13 +177,13 @@ class DiskSpaceTest {
         space.reserveOutput(40_000).written();
         directory.usable(MERGE - 40_000);
         space.round().deleteInput(input, () -> directory.usable(MERGE + 10_000));
-        assertThrows(StoreFullException.class, () -> space.admit(10_001, 0, true));
-        space.admit(10_000, 0, true);
+        assertThrows(StoreFullException.class, () -> space.admit(10_001, 0, 0, true));
+        space.admit(10_000, 0, 0, true);
         space.round().begin(List.of(sealed(50_000, 40_000)));
         space.reserveOutput(40_000).written();
         directory.usable(MERGE - 40_000);
         space.round().abandon(() -> directory.usable(MERGE));
-        assertThrows(StoreFullException.class, () -> space.admit(1, 0, true));
+        assertThrows(StoreFullException.class, () -> space.admit(1, 0, 0, true));
     }
 
     /** The delete must not be rejected while the input file is being removed. */
@@ -196,7 +196,7 @@ class DiskSpaceTest {
         AtomicReference<Throwable> outcome = new AtomicReference<>();
         Thread deleter = new Thread(() -> {
             try {
-                space.admit(10_000, 0, true);
+                space.admit(10_000, 0, 0, true);
             } catch (Throwable e) {
                 outcome.set(e);
             }
@@ -216,10 +216,10 @@ class DiskSpaceTest {
     void writesCannotUseSpaceReservedForHintBeingWritten() throws IOException {
         directory.usable(MERGE + 1000);
         space.writeHint(1, 600, false, () -> {
-            assertThrows(StoreFullException.class, () -> space.admit(401, 0, true));
-            space.admit(400, 0, true);
+            assertThrows(StoreFullException.class, () -> space.admit(401, 0, 0, true));
+            space.admit(400, 0, 0, true);
         });
-        space.admit(401, 0, true);
+        space.admit(401, 0, 0, true);
     }
 
     /** A merge can add hints that its inputs lacked. If deletes used up that space, eventually no merge could start. */
@@ -228,8 +228,8 @@ class DiskSpaceTest {
         space.round().begin(List.of(sealed(50_000, 50_000)));
         space.reserveOutput(90_000).written();
         directory.usable(MERGE - 50_000 + 100);
-        space.admit(100, 0, true);
-        assertThrows(StoreFullException.class, () -> space.admit(101, 0, true));
+        space.admit(100, 0, 0, true);
+        assertThrows(StoreFullException.class, () -> space.admit(101, 0, 0, true));
     }
 
     /**
@@ -239,36 +239,36 @@ class DiskSpaceTest {
     @Test
     void cachedFreeSpaceIsRefreshedOnceHalfOfItIsUsed() throws IOException {
         directory.usable(KEPT + 100_000);
-        space.admit(20_000, 0, false); // 80,000 left, half of it usable without a recheck
+        space.admit(20_000, 0, 0, false); // 80,000 left, half of it usable without a recheck
         directory.usable(0);
-        space.admit(40_000, 0, false);
-        assertThrows(StoreFullException.class, () -> space.admit(1, 0, false));
+        space.admit(40_000, 0, 0, false);
+        assertThrows(StoreFullException.class, () -> space.admit(1, 0, 0, false));
         directory.usable(KEPT + 10);
-        space.admit(10, 0, false);
+        space.admit(10, 0, 0, false);
     }
 
     @Test
     void freeSpaceIsQueriedAgainAfterARejectedWrite() {
         directory.usable(KEPT + 100);
-        assertThrows(StoreFullException.class, () -> space.admit(101, 0, false));
+        assertThrows(StoreFullException.class, () -> space.admit(101, 0, 0, false));
         directory.usable(0);
-        assertThrows(StoreFullException.class, () -> space.admit(1, 0, false));
+        assertThrows(StoreFullException.class, () -> space.admit(1, 0, 0, false));
     }
 
     @Test
     void reservedSpaceIsAtMostAnEighthOfTheVolume() throws IOException {
         space = space(1L << 60, sealed(1L << 60, 0));
         directory.usable(VOLUME / 8 + MARGIN + 1000);
-        space.admit(1000, 0, false);
-        assertThrows(StoreFullException.class, () -> space.admit(1 << 20, 0, false));
+        space.admit(1000, 0, 0, false);
+        assertThrows(StoreFullException.class, () -> space.admit(1 << 20, 0, 0, false));
     }
 
     @Test
     void reservedSpaceSufficesToMergeTheLargestSegment() throws IOException {
         space = space(SEGMENT, sealed(300_000, 250_000));
         directory.usable(merge(250_000, 1) + DELETES + MARGIN);
-        space.admit(1, 0, true);
-        assertThrows(StoreFullException.class, () -> space.admit(1, 0, false));
+        space.admit(1, 0, 0, true);
+        assertThrows(StoreFullException.class, () -> space.admit(1, 0, 0, false));
         directory.usable(merge(250_000, 1));
         assertTrue(space.mergeRoom().forCopies() >= 250_000);
         assertTrue(space.mergeRoom().forCopies() < 300_000);
