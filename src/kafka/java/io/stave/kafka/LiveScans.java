@@ -4,6 +4,7 @@ import io.stave.Stave;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The open scans that need no snapshot yet, because nothing has changed since they began. The store's lock guards it.
@@ -17,8 +18,8 @@ final class LiveScans {
         this.stave = stave;
     }
 
-    StoredCursor open(Selection selection) {
-        StoredCursor cursor = new StoredCursor(stave, selection);
+    StoredCursor open(Selection selection, TransactionBuffer.@Nullable Cursor buffered) {
+        StoredCursor cursor = new StoredCursor(stave, selection, buffered);
         cursors.add(cursor);
         return cursor;
     }

@@ -47,8 +47,8 @@ class Scan<K> implements KafkaInternals.ManagedIterator<K> {
     private StoredCursor open() {
         if (stored == null) {
             selection = selector.get();
-            stored = storage.storedCursor(selection);
             buffered = storage.bufferedCursor(selection, isolation);
+            stored = storage.storedCursor(selection, buffered);
         }
         return stored;
     }

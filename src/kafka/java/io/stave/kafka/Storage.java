@@ -164,6 +164,10 @@ final class Storage {
         return timeIndex;
     }
 
+    boolean startTimeIndexFill(long minTime) {
+        return locked(() -> timeIndex.startFill(minTime, buffer));
+    }
+
     byte @Nullable [] get(byte[] key, IsolationLevel isolation) {
         // A committed read takes the lock too, so that successive gets do not see half of a commit.
         TransactionBuffer.Write write = transactional ? buffered(key, isolation) : null;
@@ -215,8 +219,8 @@ final class Storage {
     }
 
     /** Opens a cursor that moves to a snapshot before the next write. Needs the lock. */
-    StoredCursor storedCursor(Selection selection) {
-        return scans.open(selection);
+    StoredCursor storedCursor(Selection selection, TransactionBuffer.@Nullable Cursor buffered) {
+        return scans.open(selection, buffered);
     }
 
     /** Returns null if no buffered write is visible. Needs the lock. */
@@ -268,6 +272,7 @@ final class Storage {
         boolean live = retention.admit(key, value, writes);
         if (live) {
             buffer.put(key, value);
+            timeIndex.updateBuffered(key, value);
             bufferedBytes = buffer.bytes();
         }
         return live;
@@ -358,15 +363,17 @@ final class Storage {
         }
         beforeWrite();
         BatchWriter batch = new BatchWriter(stave, layout);
-        for (TransactionBuffer.Write write : buffer.writes()) {
+        buffer.writes().forEach(write -> {
             timeIndex.update(write.key(), write.value());
             batch.add(write.key(), write.value());
-        }
+        });
         batch.flush();
+        timeIndex.endTransaction(true);
         replaceBuffer();
     }
 
     private void replaceBuffer() {
+        timeIndex.endTransaction(false);
         buffer = new TransactionBuffer(stave::contains);
         bufferedBytes = 0;
     }

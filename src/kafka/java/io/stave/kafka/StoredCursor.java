@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a {@link Selection} from Stave in short steps, at one point in time. Most cursors are closed before the next
- * write, so one starts on the store itself, and {@link Storage} moves it to a snapshot only if a write comes first.
+ * write, so one starts on the store itself, and {@link Storage} moves it to a snapshot only if a write comes first. It
+ * leaves out the keys that a transaction has deleted.
  *
  * <p>The store's lock guards it.
  */
@@ -20,6 +21,7 @@ final class StoredCursor {
     private static final int MISSES_BEFORE_SEEK = 6;
 
     private final Selection selection;
+    private final TransactionBuffer.@Nullable Cursor buffered;
     private ReadView view;
     private Range.@Nullable Cursor<Entry> entries;
     private Range.@Nullable Cursor<byte[]> keys;
@@ -29,7 +31,12 @@ final class StoredCursor {
     private int nextCandidate;
     private boolean exhausted;
 
-    StoredCursor(ReadView view, Selection selection) {
+    // The current run of deleted keys, which ends at lastKey.
+    private byte @Nullable [] runStart;
+    private int runLength;
+
+    StoredCursor(ReadView view, Selection selection, TransactionBuffer.@Nullable Cursor buffered) {
+        this.buffered = buffered;
         this.view = view;
         this.selection = selection;
     }
@@ -43,6 +50,9 @@ final class StoredCursor {
                 exhausted = !readCandidate(candidates);
             } else {
                 exhausted = !(skipper == null ? readEntry() : readKeys(skipper));
+                if (exhausted) {
+                    endRun();
+                }
             }
         }
         return head != null || exhausted;
@@ -79,7 +89,9 @@ final class StoredCursor {
             return false;
         }
         byte[] key = candidates.get(nextCandidate);
-        head = selection.filter().test(key) ? view.getEntry(key) : null;
+        head = selection.filter().test(key) && (buffered == null || !buffered.isDeleted(key))
+                ? view.getEntry(key)
+                : null;
         nextCandidate++;
         return true;
     }
@@ -93,8 +105,7 @@ final class StoredCursor {
             return false;
         }
         Entry entry = entries.next();
-        lastKey = entry.key();
-        if (selection.filter().test(entry.key())) {
+        if (moveTo(entry.key()) && selection.filter().test(entry.key())) {
             head = entry;
         }
         return true;
@@ -108,7 +119,9 @@ final class StoredCursor {
         byte[] first = null;
         for (int misses = 1; keys.hasNext(); misses++) {
             byte[] key = keys.next();
-            lastKey = key;
+            if (!moveTo(key)) {
+                return true;
+            }
             if (selection.filter().test(key)) {
                 head = Objects.requireNonNull(view.getEntry(key));
                 return true;
@@ -124,6 +137,34 @@ final class StoredCursor {
             }
         }
         return false;
+    }
+
+    /** Returns false if the key is deleted. The cursor may then have moved past further keys. */
+    private boolean moveTo(byte[] key) {
+        if (buffered == null || !buffered.isDeleted(key)) {
+            endRun();
+            lastKey = key;
+            return true;
+        }
+        runStart = runStart == null ? key : runStart;
+        byte[] end = buffered.shadowedUpTo(key);
+        if (end == null) {
+            runLength++;
+            lastKey = key;
+        } else {
+            runLength += MISSES_BEFORE_SEEK;
+            lastKey = end;
+            closeCursor();
+        }
+        return false;
+    }
+
+    private void endRun() {
+        if (buffered != null && runLength >= MISSES_BEFORE_SEEK) {
+            buffered.markShadowed(Objects.requireNonNull(runStart), Objects.requireNonNull(lastKey));
+        }
+        runStart = null;
+        runLength = 0;
     }
 
     /** The next read opens another one after {@link #lastKey}. */

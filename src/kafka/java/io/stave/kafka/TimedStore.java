@@ -58,7 +58,7 @@ abstract class TimedStore extends AbstractStore {
     /** Takes the lock for each key, so that the writer can continue. */
     private void fillTimeIndex(Storage storage, long minTime) {
         TimeIndex index = storage.locked(storage::timeIndex);
-        if (!storage.locked(() -> index.startFill(minTime))) {
+        if (!storage.startTimeIndexFill(minTime)) {
             return;
         }
         // The index has the stored keys, also those that only a buffered write has deleted or expired.
@@ -109,7 +109,7 @@ abstract class TimedStore extends AbstractStore {
             boolean contiguous = storage.keyShape().contiguous();
             skipper = (first, last) -> contiguous ? skip(first, last, oldest, maxTime, forward) : null;
             if (from == null && to == null) {
-                candidates = storage.timeIndex().between(oldest, maxTime, forward);
+                candidates = storage.timeIndex().between(oldest, maxTime, forward, level);
             }
         }
         byte[] lower = Layout.stored(from == null ? new byte[0] : from.get());

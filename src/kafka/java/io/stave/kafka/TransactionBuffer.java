@@ -1,10 +1,13 @@
 package io.stave.kafka;
 
 import java.util.Arrays;
-import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A {@link Cursor} shows one point in time without a copy: writes are numbered, and an overwritten one is kept if an
  * open cursor may need it. A commit replaces the buffer instead of clearing it, so cursors outlive commits.
+ *
+ * <p>Scans do not slow down as deletes accumulate: a cursor walks only the puts, and runs of deleted stored keys are
+ * remembered as {@link ShadowedRanges}.
  *
  * <p>The store's lock guards it.
  */
@@ -44,11 +50,16 @@ final class TransactionBuffer {
         }
     }
 
-    private final TreeMap<byte[], Write> writes = new TreeMap<>(Arrays::compareUnsigned);
+    // The last write of each key is in one of these two.
+    private final TreeMap<byte[], Write> puts = new TreeMap<>(Arrays::compareUnsigned);
+    private final TreeMap<byte[], Write> deletes = new TreeMap<>(Arrays::compareUnsigned);
+
+    private final ShadowedRanges shadowed = new ShadowedRanges();
+    private final Set<Cursor> cursors = new LinkedHashSet<>();
     private final Predicate<byte[]> stored;
     private long serial;
     private long newestCursorSerial;
-    private int openCursors;
+    private long lastUndeleteSerial;
     private boolean countsKeys;
     private long addedKeys;
     private long bytes;
@@ -61,7 +72,23 @@ final class TransactionBuffer {
     /** Takes ownership of the key, and copies the value. */
     void put(byte[] key, byte @Nullable [] value) {
         byte[] copy = value == null ? null : value.clone();
-        writes.compute(key, (same, old) -> replace(old == null ? key : old.key(), copy, old));
+        (value == null ? deletes : puts)
+                .compute(
+                        key,
+                        (same, old) -> old != null
+                                ? replace(old.key(), copy, old)
+                                : replace(key, copy, takeOpposite(key, copy)));
+    }
+
+    /** Removes the put that a delete replaces, or the reverse. */
+    private @Nullable Write takeOpposite(byte[] key, byte @Nullable [] value) {
+        Write old = (value == null ? puts : deletes).remove(key);
+        if (old != null && value == null) {
+            cursors.forEach(cursor -> cursor.retain(old));
+        } else if (old != null) {
+            lastUndeleteSerial = serial + 1;
+        }
+        return old;
     }
 
     private Write replace(byte[] key, byte @Nullable [] value, @Nullable Write old) {
@@ -69,7 +96,7 @@ final class TransactionBuffer {
             addedKeys += Boolean.compare(value != null, old == null ? stored.test(key) : old.value() != null);
         }
         Write kept = old;
-        while (kept != null && (openCursors == 0 || kept.serial() > newestCursorSerial)) {
+        while (kept != null && (cursors.isEmpty() || kept.serial() > newestCursorSerial)) {
             bytes -= kept.bytes();
             kept = kept.previous();
         }
@@ -84,16 +111,17 @@ final class TransactionBuffer {
 
     @Nullable
     Write get(byte[] key) {
-        return writes.get(key);
+        Write put = puts.get(key);
+        return put != null ? put : deletes.get(key);
     }
 
     /** The last write of each key. */
-    Collection<Write> writes() {
-        return writes.values();
+    Stream<Write> writes() {
+        return Stream.concat(puts.values().stream(), deletes.values().stream());
     }
 
     boolean isEmpty() {
-        return writes.isEmpty();
+        return puts.isEmpty() && deletes.isEmpty();
     }
 
     /** The heap that the writes take. */
@@ -104,8 +132,7 @@ final class TransactionBuffer {
     /** The change in the number of keys. That costs a lookup per key, so it is counted only from the first call on. */
     long addedKeys() {
         if (!countsKeys) {
-            addedKeys = writes().stream()
-                    .mapToLong(write -> Boolean.compare(write.value() != null, stored.test(write.key())))
+            addedKeys = writes().mapToLong(write -> Boolean.compare(write.value() != null, stored.test(write.key())))
                     .sum();
             countsKeys = true;
         }
@@ -113,60 +140,123 @@ final class TransactionBuffer {
     }
 
     Cursor cursor(Selection selection) {
-        openCursors++;
         newestCursorSerial = serial;
-        return new Cursor(selection);
+        Cursor cursor = new Cursor(selection);
+        cursors.add(cursor);
+        return cursor;
     }
 
-    /** The selected writes, deletes included, as they were when it was opened. */
+    /** The buffer as it was when this was opened: the selected puts in order, and which stored keys are deleted. */
     final class Cursor {
 
         private final Selection selection;
         private final long lastSerial = serial;
+
+        /** The puts after the head whose keys have been deleted since. */
+        private final TreeMap<byte[], Write> retained;
+
         private @Nullable Write head;
+        private int nextCandidate;
+
+        /** Saves the lookup for the stored keys before it. Null after the last delete. */
+        private @Nullable Write nextDelete;
 
         private Cursor(Selection selection) {
             this.selection = selection;
-            byte[] to = selection.to();
-            if (selection.forward()) {
-                head = find(writes.ceilingEntry(selection.from()));
-            } else {
-                head = find(to == null ? writes.lastEntry() : writes.lowerEntry(to));
-            }
+            this.retained = new TreeMap<>(selection::compare);
+            this.nextDelete = after(deletes, null);
+            this.head = putAfter(null);
         }
 
-        /** The current write, or null at the end. */
+        /** The current put, or null at the end. */
         @Nullable
         Write head() {
             return head;
         }
 
         void advance() {
-            head = head == null ? null : find(after(head.key()));
+            head = head == null ? null : putAfter(head.key());
         }
 
-        private Map.@Nullable Entry<byte[], Write> after(byte[] key) {
-            return selection.forward() ? writes.higherEntry(key) : writes.lowerEntry(key);
-        }
-
-        private @Nullable Write find(Map.@Nullable Entry<byte[], Write> first) {
-            for (Map.Entry<byte[], Write> entry = first;
-                    entry != null && selection.withinBounds(entry.getKey());
-                    entry = after(entry.getKey())) {
-                Write write = entry.getValue();
-                while (write != null && write.serial() > lastSerial) {
-                    write = write.previous();
+        private @Nullable Write putAfter(byte @Nullable [] key) {
+            List<byte[]> candidates = selection.candidates();
+            Write found = null;
+            if (candidates != null) {
+                while (found == null && nextCandidate < candidates.size()) {
+                    found = selected(get(candidates.get(nextCandidate++)));
                 }
-                if (write != null && selection.filter().test(write.key())) {
-                    return write;
+                return found;
+            }
+            byte[] limit = retained.isEmpty() ? null : retained.firstKey();
+            for (Write put = after(puts, key);
+                    put != null && (limit == null || selection.compare(put.key(), limit) < 0);
+                    put = after(puts, put.key())) {
+                found = selected(put);
+                if (found != null) {
+                    return found;
                 }
             }
-            return null;
+            return limit == null ? null : retained.remove(limit);
         }
 
-        /** Must be called once. */
+        /** Returns the next write within the bounds, or the first one if the key is null. */
+        private @Nullable Write after(TreeMap<byte[], Write> writes, byte @Nullable [] key) {
+            Map.Entry<byte[], Write> next;
+            if (selection.forward()) {
+                next = key == null ? writes.ceilingEntry(selection.from()) : writes.higherEntry(key);
+            } else {
+                byte[] bound = key == null ? selection.to() : key;
+                next = bound == null ? writes.lastEntry() : writes.lowerEntry(bound);
+            }
+            return next != null && selection.withinBounds(next.getKey()) ? next.getValue() : null;
+        }
+
+        private @Nullable Write visible(@Nullable Write last) {
+            Write write = last;
+            while (write != null && write.serial() > lastSerial) {
+                write = write.previous();
+            }
+            return write;
+        }
+
+        private @Nullable Write selected(@Nullable Write last) {
+            Write write = visible(last);
+            return write != null && write.value() != null && selection.filter().test(write.key()) ? write : null;
+        }
+
+        private void retain(Write last) {
+            if (head != null && selection.compare(last.key(), head.key()) > 0 && selection.withinBounds(last.key())) {
+                Write put = selected(last);
+                if (put != null) {
+                    retained.put(put.key(), put);
+                }
+            }
+        }
+
+        /** Whether a stored key is deleted. The calls must follow the order of the selection. */
+        boolean isDeleted(byte[] key) {
+            if (lastUndeleteSerial <= lastSerial) {
+                if (nextDelete == null || selection.compare(key, nextDelete.key()) < 0) {
+                    return false;
+                }
+                nextDelete = after(deletes, key);
+            }
+            Write write = visible(get(key));
+            return write != null && write.value() == null;
+        }
+
+        /** Returns the last key that may be skipped along with this one, or null if none is known. */
+        byte @Nullable [] shadowedUpTo(byte[] key) {
+            return shadowed.end(key, selection.forward(), lastSerial);
+        }
+
+        /** Tells later cursors that they may skip all stored keys within these inclusive bounds. */
+        void markShadowed(byte[] first, byte[] last) {
+            shadowed.add(first, last, lastSerial);
+        }
+
         void close() {
-            openCursors--;
+            cursors.remove(this);
         }
     }
 }

@@ -101,8 +101,10 @@ class TransactionModelTest {
         start(0);
         for (step = 0; step < 2000; step++) {
             int choice = random.nextInt(200);
-            if (choice < 80) {
-                write();
+            if (choice < 4) {
+                deleteRun();
+            } else if (choice < 80) {
+                write(randomChange(random.nextInt(4) == 0 ? null : "v" + step));
             } else if (choice < 150) {
                 read(random.nextBoolean() ? READ_COMMITTED : READ_UNCOMMITTED);
             } else if (choice < 192) {
@@ -169,8 +171,15 @@ class TransactionModelTest {
         start(kept);
     }
 
-    private void write() {
-        Change change = randomChange(random.nextInt(4) == 0 ? null : "v" + step);
+    /** Deletes enough adjacent keys for scans to seek past them. */
+    private void deleteRun() {
+        replay(changelog).stream()
+                .skip(random.nextInt(10))
+                .limit(8)
+                .forEach(live -> write(new Change(live.key(), live.time(), null)));
+    }
+
+    private void write(Change change) {
         changelog.add(change);
         Bytes key = key(change.key());
         if (store instanceof StaveWindowStore windows) {
