@@ -10,6 +10,7 @@ import java.io.UncheckedIOException;
 import java.util.HashMap;
 import java.util.Map;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.streams.query.Position;
 
 /**
  * What a state store knows about its data. It is one record in the same log as the data. If a write survives a crash,
@@ -64,6 +65,14 @@ final class Checkpoint {
 
     Checkpoint(String layout) {
         this.layout = layout;
+    }
+
+    void setPosition(Position current) {
+        position = new HashMap<>();
+        for (String input : current.getTopics()) {
+            current.getPartitionPositions(input)
+                    .forEach((partition, offset) -> position.put(new TopicPartition(input, partition), offset));
+        }
     }
 
     byte[] encode() {

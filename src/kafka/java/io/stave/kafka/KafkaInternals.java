@@ -31,8 +31,8 @@ import org.apache.kafka.streams.state.internals.StoreQueryUtils;
 import org.apache.kafka.streams.state.internals.WithRetentionPeriod;
 
 /**
- * The uses of Kafka's classes outside its public API. Check these, {@link KafkaTask} and {@link OffsetFile} first when
- * moving to another Kafka release.
+ * The uses of Kafka's classes outside its public API. Check these, {@link KafkaTask}, {@link OffsetFile} and the users
+ * of {@link PrivateFields} first when moving to another Kafka release.
  */
 final class KafkaInternals {
 

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A store's view of the task that owns it. Kafka tells a store neither when its restore has ended nor, up to 4.2, its
- * offsets, so this class holds all of the adapter's reflection. The mock contexts of unit tests have no real task.
+ * offsets, so this class uses reflection. The mock contexts of unit tests have no real task.
  */
 final class KafkaTask {
     private final @Nullable AbstractProcessorContext<?, ?> context;

@@ -71,6 +71,7 @@ final class Storage {
     private final CheckpointWriter checkpointWriter;
     private final Handover handover;
     private final TimeIndex timeIndex;
+    private final CommitGuard commitGuard;
     private TransactionBuffer buffer;
     private long writes;
 
@@ -96,6 +97,7 @@ final class Storage {
         this.retention = new Retention(stave, layout, time, task, checkpoint, checkpointWriter, scans);
         this.handover = new Handover(files, task);
         this.timeIndex = new TimeIndex(layout);
+        this.commitGuard = new CommitGuard(context, task.exactlyOnce());
         this.recordDropped = layout.timed() ? KafkaInternals.droppedRecords(context) : () -> {};
         checkpoint.position.forEach((input, at) -> position.withComponent(input.topic(), input.partition(), at));
         time.setFloor(checkpoint.oldestLive);
@@ -268,6 +270,7 @@ final class Storage {
             throw new IllegalArgumentException("State store " + files.name() + " cannot store a key of " + key.length
                     + " bytes; the maximum is " + Stave.MAX_KEY_LENGTH);
         }
+        commitGuard.beforeBufferedWrite();
         writes++;
         boolean live = retention.admit(key, value, writes);
         if (live) {
@@ -337,24 +340,24 @@ final class Storage {
                 checkpoint.offsets = Map.of();
                 checkpoint.clean = false;
                 checkpointWriter.save();
-                return;
-            }
-            writeBuffer();
-            publishCommitted();
-            Map<TopicPartition, Long> inputs = new HashMap<>();
-            for (String topic : position.getTopics()) {
-                position.getPartitionPositions(topic)
-                        .forEach((partition, offset) -> inputs.put(new TopicPartition(topic, partition), offset));
-            }
-            checkpoint.position = inputs;
-            checkpoint.offsets = covered(offsets);
-            checkpoint.clean = true;
-            if (layout.timed()) {
-                retention.expire();
-            } else {
-                checkpointWriter.save();
+            } else if (commitGuard.allowsCommit()) {
+                save(offsets);
             }
         });
+    }
+
+    private void save(Map<TopicPartition, Long> offsets) {
+        writeBuffer();
+        commitGuard.reset();
+        publishCommitted();
+        checkpoint.setPosition(position);
+        checkpoint.offsets = covered(offsets);
+        checkpoint.clean = true;
+        if (layout.timed()) {
+            retention.expire();
+        } else {
+            checkpointWriter.save();
+        }
     }
 
     private void writeBuffer() {
@@ -373,6 +376,7 @@ final class Storage {
     }
 
     private void replaceBuffer() {
+        commitGuard.reset();
         timeIndex.endTransaction(false);
         buffer = new TransactionBuffer(stave::contains);
         bufferedBytes = 0;
