@@ -18,6 +18,7 @@ import org.apache.kafka.streams.query.Position;
  *
  * <pre>
  * version (1) | layout (UTF) | clean (1) | oldest live time (8) | offsets | position | upgrades | key shape | source
+ *             | task closed cleanly (1)
  * offsets, position = count (4) | { topic (UTF) | partition (4) | offset (8) }
  * upgrades          = timestamps since (8) | headers since (8)
  * key shape         = minimum length (4) | last zero (4)
@@ -25,7 +26,8 @@ import org.apache.kafka.streams.query.Position;
  * </pre>
  *
  * <p>Version 1, of release 0.6, ends after the position, and has the stream time in place of the oldest live time.
- * Release 0.7 writes version 2 without the source, and ignores it when reading.
+ * Release 0.7 writes version 2 without the source, and ignores it when reading. Releases up to 0.9 do the same with
+ * what follows the source.
  *
  * <p>The store's lock guards it.
  */
@@ -60,6 +62,9 @@ final class Checkpoint {
      */
     boolean needsOffsetFile;
 
+    /** Whether the writes that made the store unclean followed the last commit of a task that then closed cleanly. */
+    boolean taskClosedCleanly;
+
     /** Whether it was read from version 1, so that the key shape is unknown. Not stored. */
     boolean version1;
 
@@ -90,6 +95,7 @@ final class Checkpoint {
             out.writeInt(keyShape.lastZero());
             out.writeUTF(topic);
             out.writeBoolean(needsOffsetFile);
+            out.writeBoolean(taskClosedCleanly);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -128,6 +134,9 @@ final class Checkpoint {
                 checkpoint.needsOffsetFile = in.readBoolean();
             } else {
                 checkpoint.offsets.keySet().forEach(changelog -> checkpoint.topic = changelog.topic());
+            }
+            if (in.available() > 0) {
+                checkpoint.taskClosedCleanly = in.readBoolean();
             }
             return checkpoint;
         } catch (EOFException e) {

@@ -19,6 +19,7 @@ import org.apache.kafka.streams.processor.StateStore;
 import org.apache.kafka.streams.processor.StateStoreContext;
 import org.apache.kafka.streams.processor.internals.ChangelogRecordDeserializationHelper;
 import org.apache.kafka.streams.processor.internals.RecordBatchingStateRestoreCallback;
+import org.apache.kafka.streams.processor.internals.StreamTask;
 import org.apache.kafka.streams.processor.internals.metrics.StreamsMetricsImpl;
 import org.apache.kafka.streams.processor.internals.metrics.TaskMetrics;
 import org.apache.kafka.streams.query.Position;
@@ -100,6 +101,13 @@ final class KafkaInternals {
                 .dropWhile(frame -> frame.getMethodName().equals(method))
                 .limit(1)
                 .anyMatch(frame -> frame.getClassName().startsWith(SessionWindow.class.getPackageName())));
+    }
+
+    /** Whether the caller is a task that closes with all of its input committed. Kafka does not tell its stores. */
+    static boolean isClosingCleanly() {
+        return StackWalker.getInstance()
+                .walk(frames -> frames.anyMatch(frame -> frame.getMethodName().equals("closeClean")
+                        && frame.getClassName().equals(StreamTask.class.getName())));
     }
 
     /** Fsyncs a directory on the platforms that can. */

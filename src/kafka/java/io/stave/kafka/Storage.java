@@ -422,14 +422,32 @@ final class Storage {
         return covered;
     }
 
-    /** Closes the store and its scans, and discards buffered writes. Idempotent. */
+    /** Closes the store and its scans, and discards the writes of an unfinished transaction. Idempotent. */
     void close() {
         runEvenIfClosed(() -> {
-            open = false;
-            scans.clear();
-            replaceBuffer();
-            stave.close();
+            try (stave) {
+                if (open
+                        && writes > 0
+                        && (!checkpoint.clean || !buffer.isEmpty())
+                        && KafkaInternals.isClosingCleanly()) {
+                    settleFinalWrites();
+                }
+            } finally {
+                open = false;
+                scans.clear();
+                replaceBuffer();
+            }
         });
+    }
+
+    /** Kafka closes its processors after the last commit. Their writes must not look like a crash. */
+    private void settleFinalWrites() {
+        if (task.changelog() == null) {
+            save(Map.of());
+        } else if (!checkpoint.clean) {
+            checkpoint.taskClosedCleanly = true;
+            checkpointWriter.save();
+        }
     }
 
     // ---- locking and errors

@@ -6,6 +6,8 @@ import io.stave.Stave;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.Map;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.streams.state.internals.OffsetCheckpoint;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,6 +46,7 @@ final class StoreOpener {
         }
         Stave stave = Stave.open(files.directory(), options);
         boolean onlyCopy;
+        boolean taskIsIntact;
         try {
             byte[] stored = stave.get(Layout.checkpointKey());
             if (stored == null) {
@@ -61,13 +64,31 @@ final class StoreOpener {
                 LOG.warn("Not using the state in {}: {}", files.directory(), reason);
             }
             onlyCopy = hasData && !restorable(checkpoint);
+            taskIsIntact = checkpoint.taskClosedCleanly;
         } catch (IOException | RuntimeException e) {
             stave.close();
             throw e;
         }
         stave.close();
         files.remove(files.directory(), !onlyCopy);
-        return new Opened(Stave.open(files.directory(), options), newCheckpoint());
+        return openEmpty(options, taskIsIntact);
+    }
+
+    private Opened openEmpty(Options options, boolean taskIsIntact) {
+        Stave stave = Stave.open(files.directory(), options);
+        Checkpoint checkpoint = newCheckpoint();
+        TopicPartition changelog = task.changelog();
+        if (taskIsIntact && changelog != null) {
+            // Without any offset, Kafka would assume a crash, and delete the task's other stores too.
+            checkpoint.offsets = Map.of(changelog, OffsetCheckpoint.OFFSET_UNKNOWN);
+            try {
+                stave.put(Layout.checkpointKey(), checkpoint.encode());
+            } catch (RuntimeException e) {
+                stave.close();
+                throw e;
+            }
+        }
+        return new Opened(stave, checkpoint);
     }
 
     private Checkpoint newCheckpoint() {
@@ -145,6 +166,7 @@ final class StoreOpener {
         if (!topic.isEmpty() || !logged) {
             checkpoint.topic = topic;
         }
+        checkpoint.taskClosedCleanly = false;
         byte[] upgraded = checkpoint.encode();
         if (!Arrays.equals(upgraded, stored)) {
             stave.put(Layout.checkpointKey(), upgraded);

@@ -8,6 +8,7 @@ import static io.stave.kafka.TestTask.putAndCommit;
 import static io.stave.kafka.TestTask.values;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -330,11 +331,14 @@ class RestartTest {
         checkpoint.upgrades = new Upgrades(3, 4);
         byte[] encoded = checkpoint.encode();
         assertArrayEquals(encoded, Checkpoint.decode(encoded, 1).encode());
-        int release07 = encoded.length - 3;
+        int release09 = encoded.length - 1;
+        int release07 = release09 - 3;
         for (int length = 0; length < encoded.length; length++) {
             byte[] truncated = Arrays.copyOf(encoded, length);
             if (length == release07) {
                 assertEquals(CHANGELOG.topic(), Checkpoint.decode(truncated, 1).topic);
+            } else if (length == release09) {
+                assertFalse(Checkpoint.decode(truncated, 1).taskClosedCleanly);
             } else {
                 assertThrows(IOException.class, () -> Checkpoint.decode(truncated, 1));
             }
