@@ -51,7 +51,7 @@ abstract class AbstractStore implements StateStore {
     public void init(StateStoreContext context, StateStore root) {
         // Kafka closes only registered stores.
         try {
-            Storage opened = Storage.open(name, layout, context);
+            Storage opened = Storage.open(name, layout, context, mayEmitOnClose(root));
             storage = opened;
             removeMetrics = StoreMetrics.register(name, opened, context);
             context.register(root, KafkaInternals.restoreCallback(opened::restore));
@@ -62,6 +62,11 @@ abstract class AbstractStore implements StateStore {
             close();
             throw KafkaRelease.linkFailure(e);
         }
+    }
+
+    /** Whether the store, within these wrappers, may have {@link PendingSessions}. */
+    boolean mayEmitOnClose(StateStore root) {
+        return false;
     }
 
     /** Abstract in Kafka 3.9, whose own contexts all implement both interfaces. */

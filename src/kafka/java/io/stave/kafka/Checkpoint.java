@@ -18,7 +18,7 @@ import org.apache.kafka.streams.query.Position;
  *
  * <pre>
  * version (1) | layout (UTF) | clean (1) | oldest live time (8) | offsets | position | upgrades | key shape | source
- *             | task closed cleanly (1)
+ *             | task closed cleanly (1) | oldest present time (8) | lag offset (8) | lag time (8)
  * offsets, position = count (4) | { topic (UTF) | partition (4) | offset (8) }
  * upgrades          = timestamps since (8) | headers since (8)
  * key shape         = minimum length (4) | last zero (4)
@@ -42,6 +42,13 @@ final class Checkpoint {
 
     /** Windows and sessions before this time have expired. */
     long oldestLive;
+
+    /** Expired sessions from this time on have been kept as {@link PendingSessions}. */
+    long oldestPresent;
+
+    // A changelog offset that a standby has passed, and the oldest live time there.
+    long lagOffset;
+    long lagTime;
 
     /** The committed changelog offsets, including those of earlier changelogs. */
     Map<TopicPartition, Long> offsets = Map.of();
@@ -96,6 +103,9 @@ final class Checkpoint {
             out.writeUTF(topic);
             out.writeBoolean(needsOffsetFile);
             out.writeBoolean(taskClosedCleanly);
+            out.writeLong(oldestPresent);
+            out.writeLong(lagOffset);
+            out.writeLong(lagTime);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -137,6 +147,11 @@ final class Checkpoint {
             }
             if (in.available() > 0) {
                 checkpoint.taskClosedCleanly = in.readBoolean();
+                checkpoint.oldestPresent = in.readLong();
+                checkpoint.lagOffset = in.readLong();
+                checkpoint.lagTime = in.readLong();
+            } else {
+                checkpoint.oldestPresent = checkpoint.oldestLive;
             }
             return checkpoint;
         } catch (EOFException e) {

@@ -30,6 +30,7 @@ import org.apache.kafka.streams.query.QueryResult;
 import org.apache.kafka.streams.state.internals.ManagedKeyValueIterator;
 import org.apache.kafka.streams.state.internals.StoreQueryUtils;
 import org.apache.kafka.streams.state.internals.WithRetentionPeriod;
+import org.apache.kafka.streams.state.internals.WrappedStateStore;
 
 /**
  * The uses of Kafka's classes outside its public API. Check these, {@link KafkaTask}, {@link OffsetFile} and the users
@@ -95,7 +96,13 @@ final class KafkaInternals {
         return () -> metrics.metricsRegistry().removeMetric(metric);
     }
 
-    /** Whether the caller of this method of a store, beyond all wrappers, is one of the DSL's processors. */
+    static boolean hasCache(StateStore store) {
+        // All wrappers implement CachedStateStore, and the class of the cache is not public.
+        return store instanceof WrappedStateStore<?, ?, ?> wrapper
+                && (store.getClass().getSimpleName().equals("CachingSessionStore") || hasCache(wrapper.wrapped()));
+    }
+
+    /** Whether the caller of this method, beyond all wrappers, is the DSL. */
     static boolean isCalledByDsl(String method) {
         return StackWalker.getInstance().walk(frames -> frames.skip(1)
                 .dropWhile(frame -> frame.getMethodName().equals(method))

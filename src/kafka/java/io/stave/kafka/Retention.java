@@ -53,11 +53,12 @@ final class Retention {
             expire();
         }
         if (!accepted || value == null) {
-            return keyTime >= time.oldestLive();
+            return keyTime >= time.oldestPresent();
         }
-        if (keyTime < time.oldestLive()) {
+        if (keyTime < time.oldestPresent()) {
             removeFloor();
         }
+        time.reveal(keyTime);
         KeyShape shape = checkpoint.keyShape.with(key, layout);
         if (shape.minLength() != checkpoint.keyShape.minLength()
                 || shape.lastZero() != checkpoint.keyShape.lastZero()) {
@@ -71,7 +72,7 @@ final class Retention {
     private void removeFloor() {
         scans.moveToSnapshots();
         checkpointWriter.beforeData();
-        long floor = time.oldestLive();
+        long floor = time.oldestPresent();
         try (Range.Cursor<byte[]> keys = Layout.data(stave).keys()) {
             for (byte[] key : keys) {
                 if (layout.time(key) < floor) {
@@ -81,13 +82,15 @@ final class Retention {
         }
         // The scan has not seen what is behind the clock.
         checkpoint.oldestLive = time.millis();
+        checkpoint.oldestPresent = time.millis();
         checkpointWriter.save();
-        time.setFloor(0);
+        time.removeFloor();
     }
 
     /** Saves the checkpoint with the oldest live time, and then lets Stave discard what is older. */
     void expire() {
         checkpoint.oldestLive = time.oldestLive();
+        checkpoint.oldestPresent = time.oldestPresent();
         checkpointWriter.save();
         scans.moveToSnapshots();
         time.releaseExpired();

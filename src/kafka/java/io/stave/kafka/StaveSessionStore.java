@@ -2,9 +2,11 @@ package io.stave.kafka;
 
 import java.util.Objects;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.utils.Bytes;
 import org.apache.kafka.streams.kstream.Windowed;
+import org.apache.kafka.streams.processor.StateStore;
 import org.apache.kafka.streams.state.KeyValueIterator;
 import org.apache.kafka.streams.state.ReadOnlySessionStore;
 import org.apache.kafka.streams.state.SessionStore;
@@ -14,12 +16,21 @@ import org.jspecify.annotations.Nullable;
 class StaveSessionStore extends TimedStore implements SessionStore<Bytes, byte[]> {
     private static final long MAX = Long.MAX_VALUE;
 
+    /** Set before the first open if the application has passed the supplier to the DSL. */
+    boolean suppliedToDsl;
+
     StaveSessionStore(String name, Layout layout) {
         super(name, layout);
     }
 
     private StaveSessionStore(StaveSessionStore store, IsolationLevel isolation) {
         super(store, isolation);
+    }
+
+    /** The DSL puts no cache in front of an aggregation that emits on close. */
+    @Override
+    final boolean mayEmitOnClose(StateStore root) {
+        return suppliedToDsl && !KafkaInternals.hasCache(root);
     }
 
     @Override
@@ -50,17 +61,13 @@ class StaveSessionStore extends TimedStore implements SessionStore<Bytes, byte[]
 
     @Override
     public KeyValueIterator<Windowed<Bytes>, byte[]> findSessions(long minEnd, long maxEnd) {
-        if (KafkaInternals.isCalledByDsl("findSessions")) {
-            throw new UnsupportedOperationException("State store " + name()
-                    + " does not support EmitStrategy.onWindowClose(), because its sessions can expire before they"
-                    + " are emitted. Use Materialized.as(name) without a supplier, which selects Kafka's own store");
-        }
-        return scan(null, null, minEnd, maxEnd, true, stored -> true, this::windowed);
+        fillTimeIndex(minEnd, maxEnd);
+        return withPending(null, minEnd, maxEnd, MAX);
     }
 
     @Override
     public KeyValueIterator<Windowed<Bytes>, byte[]> findSessions(Bytes key, long minEnd, long maxStart) {
-        return sessions(Objects.requireNonNull(key, "key"), key, minEnd, maxStart, true);
+        return withPending(Objects.requireNonNull(key, "key"), minEnd, MAX, maxStart);
     }
 
     @Override
@@ -82,7 +89,7 @@ class StaveSessionStore extends TimedStore implements SessionStore<Bytes, byte[]
 
     @Override
     public KeyValueIterator<Windowed<Bytes>, byte[]> fetch(Bytes key) {
-        return findSessions(key, 0, MAX);
+        return findSessions(Objects.requireNonNull(key, "key"), key, 0, MAX);
     }
 
     @Override
@@ -104,6 +111,15 @@ class StaveSessionStore extends TimedStore implements SessionStore<Bytes, byte[]
             @Nullable Bytes from, @Nullable Bytes to, long minEnd, long maxStart, boolean forward) {
         Predicate<byte[]> started = stored -> Layout.sessionStart(stored) <= maxStart;
         return scan(from, to, minEnd, MAX, forward, started, this::windowed);
+    }
+
+    /** The aggregation merges and emits sessions through these scans, so they include the {@link PendingSessions}. */
+    private KeyValueIterator<Windowed<Bytes>, byte[]> withPending(
+            @Nullable Bytes key, long minEnd, long maxEnd, long maxStart) {
+        Predicate<byte[]> started = stored -> Layout.sessionStart(stored) <= maxStart;
+        Supplier<Selection> selector = () ->
+                select(isolation, storage().oldestLiveOrPending(isolation), key, key, minEnd, maxEnd, true, started);
+        return new TimedScan<>(this, selector, this::windowed);
     }
 
     private Windowed<Bytes> windowed(byte[] stored) {

@@ -72,7 +72,8 @@ public final class StaveStores {
     }
 
     /**
-     * {@return a supplier of session stores} As with Kafka's, an aggregation that emits on window close fails.
+     * {@return a supplier of session stores} If an aggregation emits on window close, its sessions are kept until they
+     * have been emitted, whatever the retention.
      *
      * @param name the name of the store
      * @param retention how long a session is kept after its end, in stream time

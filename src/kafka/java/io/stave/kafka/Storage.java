@@ -72,6 +72,7 @@ final class Storage {
     private final Handover handover;
     private final TimeIndex timeIndex;
     private final CommitGuard commitGuard;
+    private final PendingSessions pending;
     private TransactionBuffer buffer;
     private long writes;
 
@@ -81,7 +82,8 @@ final class Storage {
             Layout layout,
             StreamTime time,
             StateStoreContext context,
-            KafkaTask task) {
+            KafkaTask task,
+            boolean mayEmitOnClose) {
         this.stave = opened.stave();
         this.checkpoint = opened.checkpoint();
         this.checkpointWriter = new CheckpointWriter(stave, checkpoint);
@@ -100,12 +102,13 @@ final class Storage {
         this.commitGuard = new CommitGuard(context, task.exactlyOnce());
         this.recordDropped = layout.timed() ? KafkaInternals.droppedRecords(context) : () -> {};
         checkpoint.position.forEach((input, at) -> position.withComponent(input.topic(), input.partition(), at));
-        time.setFloor(checkpoint.oldestLive);
+        this.pending = new PendingSessions(files.name(), mayEmitOnClose, context, time, checkpoint);
+        time.resume(checkpoint);
         this.committedPosition = position.copy();
         this.committedOldestLive = time.oldestLive();
     }
 
-    static Storage open(String name, Layout layout, StateStoreContext context) {
+    static Storage open(String name, Layout layout, StateStoreContext context, boolean mayEmitOnClose) {
         Options options = StoreConfig.options(name, context.appConfigs());
         StoreFiles files = new StoreFiles(context.stateDir().toPath(), name);
         StreamTime time = new StreamTime(layout.retention());
@@ -114,7 +117,7 @@ final class Storage {
             StoreOpener.Opened opened =
                     new StoreOpener(files, layout, task).open(layout.timed() ? options.clock(time) : options);
             try {
-                Storage storage = new Storage(opened, files, layout, time, context, task);
+                Storage storage = new Storage(opened, files, layout, time, context, task, mayEmitOnClose);
                 storage.handover.start(storage);
                 return storage;
             } catch (IOException | RuntimeException | LinkageError e) {
@@ -154,6 +157,15 @@ final class Storage {
 
     long oldestLive(IsolationLevel isolation) {
         return hidesBuffer(isolation) ? committedOldestLive : time.oldestLive();
+    }
+
+    /** As {@link #oldestLive}, but with the {@link PendingSessions}. Needs the lock. */
+    long oldestLiveOrPending(IsolationLevel isolation) {
+        return Math.min(oldestLive(isolation), Math.max(pending.oldest(), time.oldestPresent()));
+    }
+
+    boolean keepsPendingSessions() {
+        return locked(pending::mayExist);
     }
 
     /** Needs the lock. */
@@ -241,6 +253,7 @@ final class Storage {
     void put(byte[] key, byte @Nullable [] value) {
         runLocked(() -> {
             handover.beforePut();
+            pending.beforePut();
             boolean live = transactional ? putBuffered(key, value) : putStored(key, value);
             if (!live && value != null) {
                 recordDropped.run();
@@ -294,6 +307,7 @@ final class Storage {
                     timeIndex.update(key, record.value());
                     batch.add(key, record.value());
                 }
+                pending.restored(record.offset());
             }
             batch.flush();
             KafkaInternals.restorePosition(records, position, context);
@@ -347,6 +361,7 @@ final class Storage {
     }
 
     private void save(Map<TopicPartition, Long> offsets) {
+        pending.beforeCommit();
         writeBuffer();
         commitGuard.reset();
         publishCommitted();

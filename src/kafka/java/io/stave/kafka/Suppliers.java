@@ -133,14 +133,26 @@ final class Suppliers {
 
     private static class SessionSupplier extends NamedSupplier<SessionStore<Bytes, byte[]>>
             implements SessionBytesStoreSupplier {
+        private volatile boolean suppliedToDsl;
 
         SessionSupplier(String name, Layout layout) {
             super(name, layout);
         }
 
+        /** A standby has no processors, so this call is its only sign that the store belongs to an aggregation. */
+        @Override
+        public String name() {
+            if (!suppliedToDsl && KafkaInternals.isCalledByDsl("name")) {
+                suppliedToDsl = true;
+            }
+            return super.name();
+        }
+
         @Override
         public SessionStore<Bytes, byte[]> get() {
-            return StoreVariants.session(name(), layout);
+            SessionStore<Bytes, byte[]> store = StoreVariants.session(super.name(), layout);
+            ((StaveSessionStore) store).suppliedToDsl = suppliedToDsl;
+            return store;
         }
 
         @Override

@@ -36,7 +36,8 @@ abstract class TimedStore extends AbstractStore {
 
     /** Implements {@link KafkaInternals.HasRetention} for the subclasses that declare it. */
     public final long retentionPeriod() {
-        return layout.retention();
+        // Kafka would not restore pending sessions. It warns about Long.MAX_VALUE.
+        return isOpen() && storage().keepsPendingSessions() ? Long.MAX_VALUE - 1 : layout.retention();
     }
 
     /** Returns an iterator over the result of {@link #select}. */
@@ -48,22 +49,23 @@ abstract class TimedStore extends AbstractStore {
             boolean forward,
             Predicate<byte[]> filter,
             Function<byte[], K> decoder) {
-        Storage storage = storage();
-        if (from == null && to == null && minTime > storage.oldestLive(isolation) && minTime <= maxTime) {
-            fillTimeIndex(storage, minTime);
+        if (from == null && to == null) {
+            fillTimeIndex(minTime, maxTime);
         }
         return new TimedScan<>(this, () -> select(isolation, from, to, minTime, maxTime, forward, filter), decoder);
     }
 
-    /** Takes the lock for each key, so that the writer can continue. */
-    private void fillTimeIndex(Storage storage, long minTime) {
-        TimeIndex index = storage.locked(storage::timeIndex);
-        if (!storage.startTimeIndexFill(minTime)) {
+    /** Precedes a scan of all keys. Takes the lock for each key, so that the writer can continue. */
+    final void fillTimeIndex(long minTime, long maxTime) {
+        Storage storage = storage();
+        if (minTime <= storage.oldestLive(isolation) || minTime > maxTime || !storage.startTimeIndexFill(minTime)) {
             return;
         }
+        TimeIndex index = storage.locked(storage::timeIndex);
         // The index has the stored keys, also those that only a buffered write has deleted or expired.
         IsolationLevel committed = IsolationLevel.READ_COMMITTED;
-        Supplier<Selection> newest = () -> select(committed, null, null, minTime, Long.MAX_VALUE, true, stored -> true);
+        Supplier<Selection> newest =
+                () -> select(committed, 0, null, null, minTime, Long.MAX_VALUE, true, stored -> true);
         try (Scan<byte[]> keys = new Scan<>(storage, committed, newest, stored -> stored)) {
             while (keys.hasNext()) {
                 byte[] key = keys.next().key;
@@ -88,8 +90,20 @@ abstract class TimedStore extends AbstractStore {
             long maxTime,
             boolean forward,
             Predicate<byte[]> filter) {
+        return select(level, storage().oldestLive(level), from, to, minTime, maxTime, forward, filter);
+    }
+
+    /** As above, with the time from which on entries count as live. */
+    final Selection select(
+            IsolationLevel level,
+            long oldestLive,
+            @Nullable Bytes from,
+            @Nullable Bytes to,
+            long minTime,
+            long maxTime,
+            boolean forward,
+            Predicate<byte[]> filter) {
         Storage storage = storage();
-        long oldestLive = storage.oldestLive(level);
         long oldest = Math.max(minTime, oldestLive);
         if (oldest > maxTime || reversed(from, to)) {
             return Selection.NOTHING;

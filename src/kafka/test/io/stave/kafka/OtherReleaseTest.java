@@ -42,6 +42,7 @@ class OtherReleaseTest {
                         CONTRACT.formatted("Window"),
                         CONTRACT.formatted("Session"),
                         PortableTest.class.getName(),
+                        PortableSessionsTest.class.getName(),
                         PortableCloseTest.class.getName(),
                         PortableRestartTest.class.getName());
     }

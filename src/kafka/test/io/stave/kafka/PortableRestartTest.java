@@ -24,11 +24,8 @@ import org.apache.kafka.common.utils.Bytes;
 import org.apache.kafka.streams.StreamsBuilder;
 import org.apache.kafka.streams.StreamsConfig;
 import org.apache.kafka.streams.TopologyTestDriver;
-import org.apache.kafka.streams.errors.StreamsException;
 import org.apache.kafka.streams.errors.TaskCorruptedException;
-import org.apache.kafka.streams.kstream.EmitStrategy;
 import org.apache.kafka.streams.kstream.Materialized;
-import org.apache.kafka.streams.kstream.SessionWindows;
 import org.apache.kafka.streams.kstream.TimeWindows;
 import org.apache.kafka.streams.state.KeyValueBytesStoreSupplier;
 import org.apache.kafka.streams.state.KeyValueStore;
@@ -211,18 +208,6 @@ class PortableRestartTest {
         try (Stave old = Stave.open(task(false).resolve("table@stave@old"))) {
             assertTrue(old.contains(Layout.stored(new byte[] {'a'})));
         }
-    }
-
-    @Test
-    void sessionsThatEmitOnCloseAreRefused() {
-        start(builder -> builder.<String, String>stream(INPUT)
-                .groupByKey()
-                .windowedBy(SessionWindows.ofInactivityGapWithNoGrace(Duration.ofMinutes(5)))
-                .emitStrategy(EmitStrategy.onWindowClose())
-                .count(Materialized.as(StaveStores.persistentSessionStore("table", Duration.ofMinutes(5)))));
-        Throwable refused =
-                assertThrows(StreamsException.class, () -> send(INPUT, "a")).getCause();
-        assertTrue(refused.getMessage().contains("does not support EmitStrategy.onWindowClose()"), refused.toString());
     }
 
     @Test

@@ -71,7 +71,7 @@ class PortableTest {
         return store(driver).storage();
     }
 
-    private static AbstractStore store(TopologyTestDriver driver) {
+    static AbstractStore store(TopologyTestDriver driver) {
         StateStore store = driver.getAllStateStores().get("table");
         while (store instanceof WrappedStateStore<?, ?, ?> wrapper) {
             store = wrapper.wrapped();

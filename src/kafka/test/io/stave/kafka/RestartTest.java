@@ -331,7 +331,7 @@ class RestartTest {
         checkpoint.upgrades = new Upgrades(3, 4);
         byte[] encoded = checkpoint.encode();
         assertArrayEquals(encoded, Checkpoint.decode(encoded, 1).encode());
-        int release09 = encoded.length - 1;
+        int release09 = encoded.length - 25;
         int release07 = release09 - 3;
         for (int length = 0; length < encoded.length; length++) {
             byte[] truncated = Arrays.copyOf(encoded, length);
@@ -339,6 +339,7 @@ class RestartTest {
                 assertEquals(CHANGELOG.topic(), Checkpoint.decode(truncated, 1).topic);
             } else if (length == release09) {
                 assertFalse(Checkpoint.decode(truncated, 1).taskClosedCleanly);
+                assertEquals(5, Checkpoint.decode(truncated, 1).oldestPresent);
             } else {
                 assertThrows(IOException.class, () -> Checkpoint.decode(truncated, 1));
             }

@@ -22,6 +22,8 @@ final class TestDriver implements AutoCloseable {
 
     TestDriver(Path directory, Map<String, Object> settings, Consumer<StreamsBuilder> topology) {
         Properties config = SampleApplication.config("test", directory);
+        // The default outside the test driver.
+        config.put(StreamsConfig.InternalConfig.EMIT_INTERVAL_MS_KSTREAMS_WINDOWED_AGGREGATION, 1000L);
         config.putAll(settings);
         if (settings.equals(TestTask.EXACTLY_ONCE) && KafkaRelease.version().startsWith("3.")) {
             // The test driver of 3.9 tells its state manager only about the first variant.
