@@ -329,8 +329,8 @@ public final class Options {
     /**
      * Sets whether the store may warm the page cache. After 1,000 reads have had to wait for the disk, as after a
      * reboot, a background thread reads their segments in order. It does so only on Linux, and only while the uncached
-     * part of the store fits into half of the free memory. Scans warm the hint files likewise, if those fit. Turn it
-     * off if the disk charges for bytes, or to measure cold reads.
+     * part of the store fits into half of the memory that is free or holds inactive cached files. Scans warm the hint
+     * files likewise, if those fit. Turn it off if the disk charges for bytes, or to measure cold reads.
      *
      * @param warmUp whether to warm the page cache; default true
      * @return a copy with this setting

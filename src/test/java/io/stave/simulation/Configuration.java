@@ -149,7 +149,7 @@ record Configuration(
                         volumeBytes == LARGE_VOLUME && keys < 1000 && dice.oneIn(3)
                                 ? dice.of(600, 5000)
                                 : Stave.MAX_VALUE_LENGTH)
-                .withWarmUp(new WarmUpSettings(dice.of(0, 2, 20), 1 << 10, this::spareMemory, new WarmUpQueue()));
+                .withWarmUp(new WarmUpSettings(dice.of(0, 2, 20), 1 << 10, kept -> spareMemory(), new WarmUpQueue()));
     }
 
     /** A machine with few processors has little memory too, and Windows does not report it. */

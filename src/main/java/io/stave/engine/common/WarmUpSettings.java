@@ -2,7 +2,7 @@ package io.stave.engine.common;
 
 import io.stave.engine.io.SpareMemory;
 import java.nio.file.Path;
-import java.util.function.LongSupplier;
+import java.util.function.LongUnaryOperator;
 
 /**
  * How stores warm the page cache.
@@ -12,7 +12,7 @@ import java.util.function.LongSupplier;
  * @param spareMemory see {@link SpareMemory}
  * @param queue shared by the stores of a process
  */
-public record WarmUpSettings(int misses, int pieceBytes, LongSupplier spareMemory, WarmUpQueue queue) {
+public record WarmUpSettings(int misses, int pieceBytes, LongUnaryOperator spareMemory, WarmUpQueue queue) {
 
     public static final WarmUpSettings DEFAULT =
             new WarmUpSettings(1000, 1 << 20, new SpareMemory(Path.of("/")), new WarmUpQueue());

@@ -6,15 +6,17 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.function.LongSupplier;
+import java.util.OptionalLong;
+import java.util.function.LongUnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The memory that the page cache can take without evicting anything, on the machine and in each cgroup that contains
- * this process. The JDK's own figure needs {@code jdk.management}, and ignores the machine once a cgroup has a limit.
+ * The memory that the page cache can take without evicting active pages, on the machine and in each cgroup that
+ * contains this process: what is free, and the clean, inactive file pages, which the kernel reclaims first. The JDK's
+ * own figure needs {@code jdk.management}, and ignores the machine once a cgroup has a limit.
  */
-public final class SpareMemory implements LongSupplier {
+public final class SpareMemory implements LongUnaryOperator {
 
     /** This fraction of each limit is never spare, because the kernel starts to reclaim before memory is used up. */
     private static final int RESERVE_DIVISOR = 10;
@@ -31,15 +33,20 @@ public final class SpareMemory implements LongSupplier {
         this.root = root;
     }
 
-    /** Returns the bytes, or 0 if it cannot be determined, as on systems other than Linux. */
+    /**
+     * Returns the bytes, or 0 if it cannot be determined, as on systems other than Linux.
+     *
+     * @param kept the bytes of cached files that the caller needs. They are assumed to be inactive, and are not spare
+     */
     @Override
-    public long getAsLong() {
+    public long applyAsLong(long kept) {
         try {
             String machine = read(root.resolve("proc/meminfo"));
             long total = 1024 * field(machine, "MemTotal:");
-            long spare = spare(total, total - 1024 * field(machine, "MemFree:"));
+            long inactive = 1024 * clean(machine, "Inactive(file):", "Dirty:", "Writeback:");
+            long spare = spare(total, total - 1024 * field(machine, "MemFree:"), inactive - kept);
             for (Path cgroup : cgroups()) {
-                spare = Math.min(spare, spareIn(cgroup));
+                spare = Math.min(spare, spareIn(cgroup, kept));
             }
             return Math.max(0, spare);
         } catch (IOException | RuntimeException e) {
@@ -47,22 +54,37 @@ public final class SpareMemory implements LongSupplier {
         }
     }
 
-    private static long spare(long limit, long used) {
-        return limit - limit / RESERVE_DIVISOR - used;
+    private static long spare(long limit, long used, long reclaimable) {
+        // The counters are read at different times.
+        return limit - limit / RESERVE_DIVISOR - Math.max(0, used - Math.max(0, reclaimable));
     }
 
-    private static long spareIn(Path cgroup) throws IOException {
+    /**
+     * The kernel does not tell which unwritten pages are inactive, so all are assumed to be. Sandboxes omit counters.
+     */
+    private static long clean(String text, String inactive, String dirty, String writeback) {
+        return find(text, inactive).orElse(0)
+                - find(text, dirty).orElse(0)
+                - find(text, writeback).orElse(0);
+    }
+
+    private static long spareIn(Path cgroup, long kept) throws IOException {
+        Path statFile = cgroup.resolve("memory.stat");
         Path usage = cgroup.resolve("memory.usage_in_bytes");
         if (Files.exists(usage)) {
+            String stat = read(statFile);
+            long inactive = clean(stat, "total_inactive_file", "total_dirty", "total_writeback");
             // Unlike memory.limit_in_bytes, this includes the ancestors that a container cannot see.
-            return spare(field(read(cgroup.resolve("memory.stat")), "hierarchical_memory_limit"), number(usage));
+            return spare(field(stat, "hierarchical_memory_limit"), number(usage), inactive - kept);
         }
         Path max = cgroup.resolve("memory.max");
         if (Files.notExists(max)) {
             return Long.MAX_VALUE; // the root of version 2, or a group without the controller
         }
-        return spare(
-                Math.min(number(max), number(cgroup.resolve("memory.high"))), number(cgroup.resolve("memory.current")));
+        long limit = Math.min(number(max), number(cgroup.resolve("memory.high")));
+        long inactive =
+                Files.exists(statFile) ? clean(read(statFile), "inactive_file", "file_dirty", "file_writeback") : 0;
+        return spare(limit, number(cgroup.resolve("memory.current")), inactive - kept);
     }
 
     private List<Path> cgroups() throws IOException {
@@ -76,15 +98,19 @@ public final class SpareMemory implements LongSupplier {
 
     /** Each line is {@code id:controllers:path}. Version 2 lists no controllers, and has those that version 1 lacks. */
     private List<Path> findCgroups() throws IOException {
+        Path list = root.resolve("proc/self/cgroup");
+        if (Files.notExists(list)) {
+            return List.of(); // a kernel without cgroups
+        }
         String unified = "";
-        for (String line : read(root.resolve("proc/self/cgroup")).lines().toList()) {
+        for (String line : read(list).strip().lines().toList()) {
             String[] fields = line.split(":", 3);
             if (hasController(fields[1])) {
                 return directories(Path.of(fields[2]), true);
             }
             unified = fields[1].isEmpty() ? fields[2] : unified;
         }
-        return directories(Path.of(unified), false);
+        return unified.isEmpty() ? List.of() : directories(Path.of(unified), false);
     }
 
     /** Each line is {@code id parent device root mount-point ... type source options}. */
@@ -117,10 +143,17 @@ public final class SpareMemory implements LongSupplier {
         return text.equals("max") ? Long.MAX_VALUE : Long.parseLong(text);
     }
 
-    /** Returns the number after a name, and before an optional unit. */
     private static long field(String text, String name) {
-        String line = text.substring(text.indexOf(name)).split("\n", 2)[0];
-        return Long.parseLong(line.substring(name.length()).strip().split(" ", 2)[0]);
+        return find(text, name).orElseThrow();
+    }
+
+    /** Returns the number after the name that starts a line, and before an optional unit. */
+    private static OptionalLong find(String text, String name) {
+        return text.lines()
+                .filter(line -> line.startsWith(name))
+                .mapToLong(line ->
+                        Long.parseLong(line.substring(name.length()).strip().split(" ", 2)[0]))
+                .findFirst();
     }
 
     private static String read(Path file) throws IOException {

@@ -27,6 +27,10 @@ final class WarmUpRound {
     private final int pieceBytes;
     private final AtomicLong bytesRead;
     private long uncached;
+
+    /** Not spare even if inactive, or a store that is larger than memory would evict itself. */
+    private long cached;
+
     private long pieces;
 
     WarmUpRound(WarmUpTarget target, ReadPath path, ReaderEpoch epoch, EngineSettings settings, AtomicLong bytesRead) {
@@ -56,14 +60,16 @@ final class WarmUpRound {
         long budget = budget();
         for (Segment segment : path.segments()) {
             for (long offset = 0; offset < target.length(segment) && uncached <= budget; offset += pieceBytes) {
-                uncached += uncachedLength(segment, (int) offset);
+                int length = uncachedLength(segment, (int) offset);
+                uncached += length;
+                cached += length > 0 ? 0 : Math.min(pieceBytes, target.length(segment) - offset);
             }
         }
-        return uncached <= budget && budget > 0;
+        return Math.max(uncached, 1) <= Math.min(budget, budget());
     }
 
     private long budget() {
-        return settings.warmUp().spareMemory().getAsLong() / target.memoryDivisor;
+        return settings.warmUp().spareMemory().applyAsLong(cached) / target.memoryDivisor;
     }
 
     private boolean read(Segment segment) {
@@ -85,6 +91,7 @@ final class WarmUpRound {
                 break; // an I/O error is left for a get to report
             }
             uncached -= length;
+            cached += length;
             bytesRead.addAndGet(length);
             yieldToReads(settings.clock().nanos() - started);
         }

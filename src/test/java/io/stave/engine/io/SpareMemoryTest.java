@@ -45,14 +45,44 @@ class SpareMemoryTest {
     }
 
     private long spare() {
-        return new SpareMemory(root).getAsLong();
+        return new SpareMemory(root).applyAsLong(0);
     }
 
     @Test
-    void cachedPagesAndATenthOfTheMachineAreNotSpare() throws IOException {
+    void activePagesAndATenthOfTheMachineAreNotSpare() throws IOException {
         assertEquals(500 * 1024, spare());
         limit("pod/app", "9999999", "max", 0);
         assertEquals(500 * 1024, spare());
+    }
+
+    @Test
+    void cleanInactiveCacheOfTheMachineIsSpareUnlessTheCallerNeedsIt() throws IOException {
+        Files.delete(root.resolve("proc/self/cgroup"));
+        write(
+                "proc/meminfo",
+                "MemTotal: 1000 kB\nMemFree: 110 kB\nInactive: 700 kB\nActive(file): 100 kB\n"
+                        + "Inactive(file): 600 kB\nDirty: 30 kB\nWriteback: 20 kB");
+        assertEquals(560 * 1024, spare());
+        assertEquals(160 * 1024, new SpareMemory(root).applyAsLong(400 * 1024));
+        assertEquals(10 * 1024, new SpareMemory(root).applyAsLong(700 * 1024));
+    }
+
+    @Test
+    void cleanInactiveCacheOfACgroupIsSpare() throws IOException {
+        limit("pod/app", "1000", "max", 1000);
+        write(
+                "sys/fs/cgroup/pod/app/memory.stat",
+                "file_dirty 30\nfile_writeback 20\ninactive_file 600\nactive_file 300");
+        assertEquals(450, spare());
+        assertEquals(50, new SpareMemory(root).applyAsLong(400));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"''", "0::/", "1:name=systemd:/"})
+    void machineWithoutCgroupsHasOnlyItsOwnLimit(String groups) throws IOException {
+        write("proc/self/cgroup", groups);
+        write("proc/self/mountinfo", "24 1 8:1 / / rw - ext4 /dev/root rw");
+        assertEquals(groups.equals("0::/") ? 0 : 500 * 1024, spare(), "the root of a namespace may have a limit");
     }
 
     @Test
@@ -84,6 +114,11 @@ class SpareMemoryTest {
         write("sys/memory/memory.usage_in_bytes", "200");
         write("sys/memory/memory.stat", "cache 5\nhierarchical_memory_limit 1000\nhierarchical_memsw_limit 9000");
         assertEquals(700, spare());
+        write(
+                "sys/memory/memory.stat",
+                "inactive_file 1\nhierarchical_memory_limit 1000\ntotal_dirty 30\ntotal_writeback 20\n"
+                        + "total_inactive_file 150\ntotal_active_file 40");
+        assertEquals(800, spare());
     }
 
     @ParameterizedTest

@@ -60,6 +60,7 @@ class WarmUpTest {
     private final List<String> pieces = new CopyOnWriteArrayList<>();
 
     private volatile long spare = 1 << 30;
+    private volatile long inactive;
     private volatile Runnable duringPiece = () -> {};
     private GateDirectory directory;
     private Stave store;
@@ -91,7 +92,7 @@ class WarmUpTest {
 
     private EngineSettings settings(Scheduler scheduler) {
         return new EngineSettings(scheduler, Long.MAX_VALUE, clock, IndexSettings.DEFAULT)
-                .withWarmUp(new WarmUpSettings(MISSES, PIECE, () -> spare, queue));
+                .withWarmUp(new WarmUpSettings(MISSES, PIECE, kept -> spare + Math.max(0, inactive - kept), queue));
     }
 
     private void open(Options options, Scheduler scheduler) throws IOException {
@@ -151,6 +152,15 @@ class WarmUpTest {
         duringPiece = () -> spare = length(1);
         miss(1, MISSES);
         assertEquals(WarmUpRound.PIECES_PER_MEMORY_CHECK - 1, pieces.size());
+    }
+
+    @Test
+    void pagesThatTheRoundHasReadAreNotSpare() {
+        long read = (WarmUpRound.PIECES_PER_MEMORY_CHECK - 1) * PIECE;
+        inactive = 2 * (store.stats().space().diskBytes() - read);
+        duringPiece = () -> spare = 0;
+        miss(1, MISSES);
+        assertEquals(read, warmedBytes());
     }
 
     @Test
