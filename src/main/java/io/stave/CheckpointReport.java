@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The result of a {@linkplain Stave#checkpoint(Path) checkpoint} or a {@linkplain Stave#restore restore}.
@@ -22,6 +23,8 @@ import java.util.Objects;
  * @param duration the time from the call until the checkpoint was complete
  * @param files all files that a copy of the checkpoint needs, with the MANIFEST last. A directory with these files is a
  *     store. Since 0.8
+ * @param preserved the subdirectory in which this call has kept the previous checkpoint, because a repair of the store
+ *     has since lost records; otherwise null. Stave never deletes it. Since 0.10
  * @since 0.1
  */
 public record CheckpointReport(
@@ -35,7 +38,8 @@ public record CheckpointReport(
         int copied,
         long bytesCopied,
         Duration duration,
-        List<CheckpointFile> files) {
+        List<CheckpointFile> files,
+        @Nullable Path preserved) {
 
     /** Rejects null components. */
     public CheckpointReport {
@@ -72,11 +76,42 @@ public record CheckpointReport(
         this(directory, version, segments, blobs, bytes, kept, linked, copied, bytesCopied, duration, List.of());
     }
 
+    /**
+     * Creates a report without a preserved checkpoint.
+     *
+     * @param directory the destination directory
+     * @param version the last version that the checkpoint reflects
+     * @param segments the number of segments
+     * @param blobs the number of blobs
+     * @param bytes the total size of the segments and blobs
+     * @param kept the number of files that were already present
+     * @param linked the number of linked files
+     * @param copied the number of copied files
+     * @param bytesCopied the total size of the copied files
+     * @param duration the elapsed time
+     * @param files the files that a copy needs
+     */
+    public CheckpointReport(
+            Path directory,
+            long version,
+            int segments,
+            int blobs,
+            long bytes,
+            int kept,
+            int linked,
+            int copied,
+            long bytesCopied,
+            Duration duration,
+            List<CheckpointFile> files) {
+        this(directory, version, segments, blobs, bytes, kept, linked, copied, bytesCopied, duration, files, null);
+    }
+
     /** Counts the files instead of listing them, since there may be thousands. */
     @Override
     public String toString() {
         return "CheckpointReport[directory=" + directory + ", version=" + version + ", segments=" + segments
                 + ", blobs=" + blobs + ", bytes=" + bytes + ", kept=" + kept + ", linked=" + linked + ", copied="
-                + copied + ", bytesCopied=" + bytesCopied + ", duration=" + duration + ", files=" + files.size() + "]";
+                + copied + ", bytesCopied=" + bytesCopied + ", duration=" + duration + ", files=" + files.size()
+                + (preserved == null ? "" : ", preserved=" + preserved) + "]";
     }
 }

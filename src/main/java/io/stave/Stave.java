@@ -957,7 +957,8 @@ public interface Stave extends StaveReader {
      * its own files; {@link CheckpointOptions#link(boolean)} avoids this.
      *
      * <p>If the directory holds an earlier checkpoint of this store, it is updated incrementally: missing segments are
-     * added and obsolete ones deleted. A crash leaves either the old checkpoint or the new one.
+     * added and obsolete ones deleted. A crash leaves either the old checkpoint or the new one. If a repair has lost
+     * records since, the old one is {@linkplain CheckpointReport#preserved() preserved} in a subdirectory.
      *
      * <p>A checkpoint can be read in place with {@link #openReadOnly(Path)}. Opening it for writing turns it into an
      * independent store, which can no longer be updated as a checkpoint. A hard-linked checkpoint does not protect
@@ -966,8 +967,7 @@ public interface Stave extends StaveReader {
      * @param directory the destination, which is created if missing
      * @return the contents of the checkpoint and the work done
      * @throws IllegalArgumentException if the directory holds a different store, a store that has been written to, or a
-     *     checkpoint that is newer than this store or from which its history has diverged. Also if a repair has rebuilt
-     *     this store's MANIFEST since that checkpoint, and the update would delete one of its segments
+     *     checkpoint that is newer than this store or from which its history has diverged
      * @throws ForeignStoreException if {@code directory} holds a RocksDB or LevelDB database; nothing was changed
      * @throws StoreLockedException if {@code directory} is open for writing
      * @throws StoreFullException if the destination runs out of space; the files written so far are deleted

@@ -257,10 +257,10 @@ class WrongBackupTest {
             if (merges) {
                 store.merge();
             }
-            IllegalArgumentException refusal =
-                    assertThrows(IllegalArgumentException.class, () -> store.checkpoint(backup.path, copy));
-            assertContains("merged or lost together with its MANIFEST", refusal.getMessage());
+            SampleStore preserved =
+                    new SampleStore(store.checkpoint(backup.path, copy).preserved());
+            preserved.expected.putAll(backup.expected);
+            preserved.assertIntact();
         }
-        backup.assertIntact();
     }
 }

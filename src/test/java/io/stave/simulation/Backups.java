@@ -1,6 +1,7 @@
 package io.stave.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.CheckpointFile;
@@ -17,6 +18,7 @@ import io.stave.engine.lock.Platform;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -43,6 +45,9 @@ final class Backups {
     /** The last checkpoint, which the next may update. */
     private @Nullable SimulatedDirectory previous;
 
+    /** The states of the checkpoints that have a value which the store has lost (I20). */
+    private final Map<SimulatedDirectory, Value[]> lastCopies = new IdentityHashMap<>();
+
     /** Copies of the whole directory, to which the store can be rolled back. */
     private final List<Copy> rollbacks = new ArrayList<>();
 
@@ -51,7 +56,7 @@ final class Backups {
     }
 
     void checkpoint(Dice dice) {
-        boolean updates = previous != null && dice.oneIn(2);
+        boolean updates = previous != null && (dice.oneIn(2) || lastCopies.containsKey(previous));
         SimulatedDirectory target = updates ? previous : new SimulatedDirectory();
         previous = null;
         if (updates && dice.oneIn(4)) {
@@ -86,9 +91,11 @@ final class Backups {
         }
         assertEquals(List.of(), access.held());
         long from = run.millis();
-        Observation seen = read("an interrupted checkpoint", target.afterCrash(CrashState.random(dice.seed())));
+        SimulatedDirectory files = target.afterCrash(CrashState.random(dice.seed()));
+        Observation seen = read("an interrupted checkpoint", files);
         if (!seen.fits(Window.of(old, from, run.millis()))) {
             seen.check(Window.of(run.history.current(), from, run.millis()));
+            checkPreserved(target, files);
         }
     }
 
@@ -136,6 +143,7 @@ final class Backups {
                         () -> file.name() + " has a new identity");
             }
         }
+        checkPreserved(taken.target, files);
         backups.add(new Backup(report, taken.state));
         previous = taken.target;
     }
@@ -206,12 +214,35 @@ final class Backups {
 
     private void continueOn(SimulatedDirectory files, Value[] state, Dice dice) {
         run.history.restart(state);
+        previous = null;
         run.host.replaceDisk(files);
         run.host.open(dice);
         run.check(store -> run.reads.all("read all", store));
     }
 
-    void forgetTarget() {
-        previous = null;
+    /** Notes whether the last checkpoint has a value that a repair has lost, before the model adopts the loss. */
+    void repaired(Value[] after) {
+        Value[] before = run.history.current();
+        for (int key = 0; previous != null && key < before.length; key++) {
+            Value[] saved = backups.get(backups.size() - 1).state;
+            if (saved[key] != null
+                    && saved[key] == before[key]
+                    && saved[key].expiry == Value.NO_EXPIRY
+                    && after[key] != before[key]) {
+                lastCopies.put(previous, saved);
+            }
+        }
+    }
+
+    private void checkPreserved(SimulatedDirectory target, SimulatedDirectory updated) {
+        Value[] saved = lastCopies.remove(target);
+        if (saved != null) {
+            List<SimulatedDirectory> preserved = updated.subdirectories();
+            assertFalse(preserved.isEmpty(), "an update has deleted the last copy of a lost value");
+            long from = run.millis();
+            read("the checkpoint from before the repair", preserved.get(preserved.size() - 1))
+                    .check(Window.of(saved, from, run.millis()));
+            run.reach(Milestone.CHECKPOINT_PRESERVED);
+        }
     }
 }

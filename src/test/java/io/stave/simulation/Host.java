@@ -367,7 +367,7 @@ final class Host implements StoreListener {
     void replaceDisk(SimulatedDirectory files) {
         run.reader.close();
         run.uploads.forget();
-        run.backups.forgetTarget();
+
         inDoubt.clear();
         disk = files;
         process = newProcess();

@@ -28,6 +28,7 @@ final class ProcessDirectory implements StoreDirectory {
     private final Map<Object, String> open = new IdentityHashMap<>();
     private final SharedSync namesSync = new SharedSync(this::syncNames); // as in a real directory
     private long callsLeft = Long.MAX_VALUE;
+    private ProcessDirectory root = this;
 
     ProcessDirectory(SimulatedDirectory disk, Hardware hardware) {
         this.disk = disk;
@@ -44,7 +45,7 @@ final class ProcessDirectory implements StoreDirectory {
     }
 
     boolean isDead() {
-        return callsLeft == 0;
+        return root.callsLeft == 0;
     }
 
     /** The files, mappings, memory and locks that the process holds. */
@@ -59,7 +60,7 @@ final class ProcessDirectory implements StoreDirectory {
             IOException killed = new IOException(name + ": the process was killed");
             throw call == Call.FORCE || call == Call.FORCE_NAMES ? new ForceFailedException(name, killed) : killed;
         }
-        callsLeft--;
+        root.callsLeft--;
     }
 
     private <T> T hold(T resource, String description) {
@@ -94,6 +95,14 @@ final class ProcessDirectory implements StoreDirectory {
     public WritableFile reopen(String name) throws IOException {
         enter(Call.OPEN, name, 0);
         return hold(new Output(disk.reopen(name)), name);
+    }
+
+    @Override
+    public StoreDirectory subdirectory(String name) throws IOException {
+        enter(Call.CREATE, name, 0);
+        ProcessDirectory child = new ProcessDirectory(disk.subdirectory(name), hardware);
+        child.root = root;
+        return child;
     }
 
     @Override

@@ -164,6 +164,10 @@ final class Repairs {
 
     /** Damages the data or the MANIFEST, repairs the store, and continues with what is left. */
     void damageAndRepair(Dice dice) {
+        boolean scheduled = dice.oneIn(2);
+        if (scheduled) {
+            run.backups.checkpoint(dice);
+        }
         if (dice.oneIn(2)) {
             dice.among(Operation.LEAVE_WORK).run(run, dice);
         }
@@ -189,10 +193,14 @@ final class Repairs {
             state = compare(repaired, plans);
         }
         addExpired(files, state);
+        run.backups.repaired(state);
         run.history.restart(state);
         run.host.makeRoomFor(files);
         run.host.replaceDisk(files);
         run.host.open(dice);
+        if (scheduled) {
+            run.backups.checkpoint(dice);
+        }
     }
 
     /** An older value that is back may have expired, and then shows only once the clock is set back. */

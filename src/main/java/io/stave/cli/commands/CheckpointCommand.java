@@ -82,6 +82,10 @@ public final class CheckpointCommand extends ReportingCommand<CheckpointReport> 
         printer.line(Units.count(report.kept()) + " unchanged, " + Units.count(report.linked()) + " linked, "
                 + Units.count(report.copied()) + " copied (" + Units.bytes(report.bytesCopied()) + ") in "
                 + Units.duration(report.duration()));
+        Path preserved = report.preserved();
+        if (preserved != null) {
+            printer.line("The checkpoint from before the repair is in " + Text.safe(preserved.toString()) + ".");
+        }
         if (report.linked() > 0) {
             printer.line(
                     "Linked files are shared with the store, so chown and chmod affect both. Use --copy to avoid this.");

@@ -46,7 +46,7 @@ public record RebuiltManifest(
         printer.line("damage", Text.safe(reason));
         printer.line("rebuilt from", Units.counted(intactSegments, "intact segment"));
         printer.line("versions", "continue after " + lastVersion + "; change consumers must start over");
-        printer.line("backups", "keep them, and take the next checkpoint in a new directory");
+        printer.line("backups", "keep them: they may have writes of which the store has no trace");
         leftovers.forEach(leftover -> printer.line("set aside", leftover.file() + ": " + leftover.reason()));
         warnings.forEach(warning -> printer.line("warning", warning));
         if (undecided.isEmpty()) {

@@ -273,6 +273,10 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
             printer.line(style.good(style.tick()) + " the store is writable again, with "
                     + Units.counted(found.keys(), "key")
                     + (usesQuarantine(found) ? "; the damaged files are in " + quarantine : ""));
+            if (found.lostKeys() > 0) {
+                printer.line(
+                        "A backup may have the lost values. When a checkpoint is next updated, its present content is kept in a subdirectory 'before-repair-N'.");
+            }
         } else if (usesQuarantine(found)) {
             printer.line("the damaged files would be copied to " + quarantine);
         }

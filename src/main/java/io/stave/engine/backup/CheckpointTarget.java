@@ -22,6 +22,7 @@ import io.stave.engine.segments.StoreLock;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -158,16 +159,23 @@ final class CheckpointTarget implements Closeable {
      * @param source the store's MANIFEST at or after the checkpoint's point in time
      * @param version the highest sequence at that point
      * @param started the {@link System#nanoTime()} at which the call began
-     * @throws IllegalArgumentException if the store has diverged from the existing checkpoint, or may have lost part of
-     *     it
+     * @throws IllegalArgumentException if the store has diverged from the existing checkpoint
      * @throws CorruptionException if a segment fails verification
      */
     CheckpointReport fill(CheckpointContent content, Manifest source, long version, FileCopier copier, long started)
             throws IOException {
         List<ListedSegment> segments = content.segments();
         segments.forEach(this::checkSameSegment);
+        // A rebuilt MANIFEST has a new secret, and a history that matches no earlier one.
+        boolean rebuilt = previous != null && !previous.secret().equals(source.secret());
+        Path preserved = null;
         if (previous != null) {
-            checkSameHistory(previous, source, segments);
+            if (!rebuilt && previous.history().divergesFrom(source.history(), previous.lastSealedSequence())) {
+                throw rolledBack("with writes that the store has never had");
+            }
+            if ((rebuilt || previous.lastLoss() != source.lastLoss()) && removesData(content)) {
+                preserved = PreservedCheckpoint.create(directory, previous);
+            }
             CheckpointMarkers.advance(directory, previous); // an interrupted update may have installed it
         }
         deleteAllBut(previous == null ? List.of() : previous.segments());
@@ -175,13 +183,12 @@ final class CheckpointTarget implements Closeable {
         Manifest installed;
         try {
             CheckpointMarkers.mark(directory, previous);
-            // The filters of the old hints are wrong if a repair has given the source a new secret.
-            boolean sameSecret = previous == null || previous.secret().equals(source.secret());
+
             for (ListedSegment segment : segments) {
                 if (isKept(segment, copier) && copier.mayKeep(SegmentNames.segment(segment.id()))) {
                     kept++;
-                    if (!sameSecret) {
-                        copier.replaceHint(segment);
+                    if (rebuilt) {
+                        copier.replaceHint(segment); // its filter depends on the secret
                     }
                 } else {
                     copier.transfer(segment);
@@ -206,7 +213,7 @@ final class CheckpointTarget implements Closeable {
             throw e;
         }
         finish(installed, content, copier);
-        return copier.report(version, content, kept, started);
+        return copier.report(version, content, kept, preserved, started);
     }
 
     private void checkSameSegment(ListedSegment segment) {
@@ -218,28 +225,13 @@ final class CheckpointTarget implements Closeable {
         }
     }
 
-    /** Detects a rollback, or a loss, after merges have replaced the segments that would reveal it. */
-    private void checkSameHistory(Manifest checkpoint, Manifest source, List<ListedSegment> segments) {
-        if (!checkpoint.secret().equals(source.secret())) {
-            checkNothingIsRemoved(checkpoint, segments);
-        } else if (checkpoint.history().divergesFrom(source.history(), checkpoint.lastSealedSequence())) {
-            throw rolledBack("with writes that the store has never had");
-        }
-    }
-
-    /**
-     * A rebuilt MANIFEST has a new secret, and a history that matches no earlier one. Nothing then tells a segment that
-     * was merged from one that was lost with the MANIFEST, of which the checkpoint may have the only copy.
-     */
-    private void checkNothingIsRemoved(Manifest checkpoint, List<ListedSegment> segments) {
-        Set<Long> ids = segments.stream().map(ListedSegment::id).collect(Collectors.toSet());
-        for (ListedSegment segment : checkpoint.segments()) {
-            if (!ids.contains(segment.id())) {
-                throw new IllegalArgumentException(directory.path() + " holds a checkpoint with "
-                        + SegmentNames.segment(segment.id()) + ", which the store has either merged or lost together"
-                        + " with its MANIFEST. Keep this checkpoint, and choose a new directory");
-            }
-        }
+    private boolean removesData(CheckpointContent content) throws IOException {
+        Set<String> staying = new HashSet<>();
+        content.segments().forEach(segment -> staying.add(SegmentNames.segment(segment.id())));
+        content.blobs().forEach(blob -> staying.add(blob.file()));
+        return directory.list().stream()
+                .anyMatch(name ->
+                        (SegmentNames.parse(name).isPresent() || StoreFiles.isBlob(name)) && !staying.contains(name));
     }
 
     private IllegalArgumentException diverged(ListedSegment segment) {

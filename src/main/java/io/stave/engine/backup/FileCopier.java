@@ -27,9 +27,11 @@ import io.stave.engine.segments.SegmentVerifier;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** Links or copies sealed segments, hints, blobs and the keydir image between directories, and verifies the result. */
 final class FileCopier {
@@ -256,7 +258,8 @@ final class FileCopier {
         }
     }
 
-    CheckpointReport report(long version, CheckpointContent content, int kept, long started) throws IOException {
+    CheckpointReport report(long version, CheckpointContent content, int kept, @Nullable Path preserved, long started)
+            throws IOException {
         List<CheckpointFile> files = FileIdentities.list(target, content);
         return new CheckpointReport(
                 target.path(),
@@ -269,6 +272,7 @@ final class FileCopier {
                 copied,
                 bytesCopied,
                 Duration.ofNanos(Platform.nanoTime() - started),
-                files);
+                files,
+                preserved);
     }
 }

@@ -117,6 +117,11 @@ public final class ReadOnlyDirectory implements StoreDirectory {
     }
 
     @Override
+    public StoreDirectory subdirectory(String name) {
+        throw refused("create " + name);
+    }
+
+    @Override
     public boolean link(StoreDirectory source, String name) {
         throw refused("link " + name);
     }

@@ -232,6 +232,13 @@ public final class RealDirectory implements StoreDirectory {
     }
 
     @Override
+    public StoreDirectory subdirectory(String name) throws IOException {
+        checkName(name);
+        keepLock();
+        return create(path.resolve(name));
+    }
+
+    @Override
     public boolean link(StoreDirectory source, String name) throws IOException {
         return change(name, target -> {
             if (!(source instanceof RealDirectory real)) {

@@ -75,6 +75,9 @@ public interface StoreDirectory extends Closeable {
      */
     boolean link(StoreDirectory source, String name) throws IOException;
 
+    /** Opens a subdirectory, which is durably created if it is missing. The caller must close it. */
+    StoreDirectory subdirectory(String name) throws IOException;
+
     /** Whether {@code name} is the same file in both directories, as far as the file system can tell. */
     default boolean shares(StoreDirectory other, String name) throws IOException {
         return false;

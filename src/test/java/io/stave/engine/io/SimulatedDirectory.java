@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -43,6 +44,11 @@ public final class SimulatedDirectory implements StoreDirectory {
     private final CallGate gate = new CallGate();
     private final Set<String> locks = new HashSet<>();
     private final Set<Object> open = Collections.newSetFromMap(new IdentityHashMap<>());
+
+    /** They are not listed, have their own faults and capacity, and keep only what is synced in a crash. */
+    private final Map<String, SimulatedDirectory> subdirectories = new LinkedHashMap<>();
+
+    private volatile boolean nested;
     private long peakMemory;
     private long reservedForRoot;
     private long capacity = 1L << 40;
@@ -92,12 +98,19 @@ public final class SimulatedDirectory implements StoreDirectory {
         SimulatedDirectory after = new SimulatedDirectory(disk.after(state));
         after.capacity = capacity;
         after.windows = windows;
+        subdirectories.forEach(
+                (name, child) -> after.subdirectories.put(name, child.afterCrash(CrashState.syncedOnly())));
         return after;
     }
 
     /** Crashes before the operation with this index; it and all later ones throw. */
     public synchronized void dieAt(int index) {
         gate.dieAt(index);
+    }
+
+    /** The subdirectories, oldest first. */
+    public synchronized List<SimulatedDirectory> subdirectories() {
+        return List.copyOf(subdirectories.values());
     }
 
     /** Whether the directory has crashed. */
@@ -260,6 +273,13 @@ public final class SimulatedDirectory implements StoreDirectory {
     }
 
     /** Simulates a link with a durable copy, which is equivalent for immutable files. */
+    @Override
+    public synchronized SimulatedDirectory subdirectory(String name) {
+        SimulatedDirectory child = subdirectories.computeIfAbsent(name, absent -> new SimulatedDirectory());
+        child.nested = true;
+        return child;
+    }
+
     @Override
     public boolean link(StoreDirectory source, String name) throws IOException {
         if (!(source instanceof SimulatedDirectory)) {
@@ -427,7 +447,9 @@ public final class SimulatedDirectory implements StoreDirectory {
 
     @Override
     public synchronized void close() {
-        gate.close();
+        if (!nested) {
+            gate.close();
+        }
     }
 
     // ---- called by open files, with the directory locked

@@ -161,6 +161,12 @@ public final class SimulatedProcess implements StoreDirectory {
     }
 
     @Override
+    public StoreDirectory subdirectory(String name) throws IOException {
+        enter();
+        return disk.subdirectory(name);
+    }
+
+    @Override
     public boolean link(StoreDirectory source, String name) throws IOException {
         enter();
         return disk.link(source, name);

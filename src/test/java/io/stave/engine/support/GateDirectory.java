@@ -237,6 +237,11 @@ public final class GateDirectory implements StoreDirectory {
     }
 
     @Override
+    public StoreDirectory subdirectory(String name) throws IOException {
+        return directory.subdirectory(name);
+    }
+
+    @Override
     public boolean link(StoreDirectory source, String name) throws IOException {
         before(FileOp.LINK, name);
         return directory.link(source instanceof GateDirectory ? ((GateDirectory) source).directory : source, name);
