@@ -33,7 +33,8 @@ public final class CheckpointOptions {
     /**
      * Sets whether the segments, hints and blobs that the checkpoint adds are read and verified. Without that, a linked
      * checkpoint reads no record, so its time does not depend on the size of the store. It is as durable, but inherits
-     * any damage unnoticed. {@link Stave#restore} and {@code stave verify} check it later.
+     * any damage unnoticed. {@link Stave#restore} and {@code stave verify} check it later. An update still verifies the
+     * segments that merges have written in place of those that it deletes.
      *
      * @param verify whether to verify
      * @return a copy with this setting

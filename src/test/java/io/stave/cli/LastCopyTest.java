@@ -3,9 +3,11 @@ package io.stave.cli;
 import static io.stave.cli.SampleStore.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.stave.CheckpointOptions;
 import io.stave.CheckpointReport;
+import io.stave.CorruptionException;
 import io.stave.Stave;
 import io.stave.engine.support.QuietLog;
 import java.io.IOException;
@@ -15,6 +17,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The update of a checkpoint never removes the last intact copy of a record (I20). */
 @ExtendWith(QuietLog.class)
@@ -71,5 +75,64 @@ class LastCopyTest {
 
         assertNull(update(COPY).preserved());
         assertRestoresAll(backup.path);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void blobThatTheStoreHasLostStays(boolean verify) throws IOException {
+        Files.delete(sample.files(".blob").get(0));
+
+        assertEquals(1, update(COPY.verify(verify)).blobs());
+        assertRestoresAll(backup.path);
+    }
+
+    @Test
+    void newCheckpointOfAStoreWithoutItsBlobFails() throws IOException {
+        Files.delete(sample.files(".blob").get(0));
+
+        assertContains(
+                ".blob is missing",
+                new SampleStore(backup.path.resolveSibling("new")).run(3, "checkpoint", sample.path.toString()));
+    }
+
+    @Test
+    void blobWhoseRecordIsDamagedStays() throws IOException {
+        sample.damage(".seg", "ablob");
+
+        assertEquals(1, update(COPY).blobs());
+        assertRestoresAll(backup.path);
+    }
+
+    @Test
+    void blobOfAnotherStoreDoesNotReplaceIt() throws IOException {
+        SampleStore other = new SampleStore(sample.path.resolveSibling("other"));
+        other.fill("b");
+        Files.write(
+                sample.files(".blob").get(0),
+                Files.readAllBytes(other.files(".blob").get(0)));
+
+        assertThrows(CorruptionException.class, () -> update(COPY));
+        assertRestoresAll(backup.path);
+    }
+
+    @Test
+    void unverifiedUpdateChecksWhatAMergeHasCopied() throws IOException {
+        sample.run(0, "merge");
+        sample.damage(".seg", "value of a5;");
+
+        assertThrows(CorruptionException.class, () -> update(COPY.verify(false)));
+        assertRestoresAll(backup.path);
+    }
+
+    @Test
+    void segmentWithABadHeaderIsReplacedOnlyByAnIntactOne() throws IOException {
+        assertEquals(
+                backup.damage(".seg", "STAVESEG").getFileName(),
+                sample.damage(".seg", "value of a5;").getFileName());
+
+        assertThrows(CorruptionException.class, () -> update(COPY));
+
+        backup.run(0, "repair");
+        backup.assertIntact();
     }
 }

@@ -23,6 +23,8 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -41,6 +43,11 @@ import org.jspecify.annotations.Nullable;
  * no longer be overwritten.
  */
 final class CheckpointTarget implements Closeable {
+
+    /** Returns the live blobs. It is called once the directory has all segments. */
+    interface BlobList {
+        Collection<BlobReference> get() throws IOException;
+    }
 
     private final StoreDirectory directory;
     private final StoreLock lock;
@@ -146,6 +153,11 @@ final class CheckpointTarget implements Closeable {
         }
     }
 
+    /** Whether the directory holds an earlier checkpoint. */
+    boolean isUpdate() {
+        return previous != null;
+    }
+
     /** Rejects a store that was rolled back to before the existing checkpoint, which may be the only newer copy. */
     void checkNotNewerThan(long version) {
         if (previous != null && previous.lastSealedSequence() > version) {
@@ -162,44 +174,52 @@ final class CheckpointTarget implements Closeable {
      * @throws IllegalArgumentException if the store has diverged from the existing checkpoint
      * @throws CorruptionException if a segment fails verification
      */
-    CheckpointReport fill(CheckpointContent content, Manifest source, long version, FileCopier copier, long started)
+    CheckpointReport fill(
+            List<ListedSegment> segments,
+            BlobList blobs,
+            Manifest source,
+            long version,
+            FileCopier copier,
+            long started)
             throws IOException {
-        List<ListedSegment> segments = content.segments();
-        segments.forEach(this::checkSameSegment);
+
         // A rebuilt MANIFEST has a new secret, and a history that matches no earlier one.
         boolean rebuilt = previous != null && !previous.secret().equals(source.secret());
-        Path preserved = null;
+
         if (previous != null) {
-            if (!rebuilt && previous.history().divergesFrom(source.history(), previous.lastSealedSequence())) {
-                throw rolledBack("with writes that the store has never had");
-            }
-            if ((rebuilt || previous.lastLoss() != source.lastLoss()) && removesData(content)) {
-                preserved = PreservedCheckpoint.create(directory, previous);
-            }
+            checkNotDiverged(previous, source, segments, rebuilt);
+
             CheckpointMarkers.advance(directory, previous); // an interrupted update may have installed it
         }
         deleteAllBut(previous == null ? List.of() : previous.segments());
-        int kept = 0;
+        int keptBlobs = 0;
+        List<ListedSegment> keptSegments = new ArrayList<>();
+        Path preserved = null;
+        CheckpointContent content;
         Manifest installed;
         try {
             CheckpointMarkers.mark(directory, previous);
 
             for (ListedSegment segment : segments) {
                 if (isKept(segment, copier) && copier.mayKeep(SegmentNames.segment(segment.id()))) {
-                    kept++;
-                    if (rebuilt) {
-                        copier.replaceHint(segment); // its filter depends on the secret
-                    }
+                    keptSegments.add(segment);
                 } else {
-                    copier.transfer(segment);
+                    copier.transfer(segment, mayReplaceRecords(segment));
                 }
             }
+            content = CheckpointContent.of(segments, blobs.get());
             for (BlobReference blob : content.blobs()) {
                 if (isKept(blob, copier) && copier.mayKeep(blob.file())) {
-                    kept++;
+                    keptBlobs++;
                 } else {
                     copier.transfer(blob);
                 }
+            }
+            if (previous != null && (rebuilt || previous.lastLoss() != source.lastLoss()) && removesData(content)) {
+                preserved = PreservedCheckpoint.create(directory, previous);
+            }
+            for (ListedSegment segment : rebuilt ? keptSegments : List.<ListedSegment>of()) {
+                copier.replaceHint(segment); // its filter depends on the secret
             }
             directory.forceNames();
             Manifest next = next(source, segments);
@@ -213,7 +233,15 @@ final class CheckpointTarget implements Closeable {
             throw e;
         }
         finish(installed, content, copier);
-        return copier.report(version, content, kept, preserved, started);
+        return copier.report(version, content, keptSegments.size() + keptBlobs, preserved, started);
+    }
+
+    private void checkNotDiverged(Manifest checkpoint, Manifest source, List<ListedSegment> segments, boolean rebuilt) {
+        segments.forEach(this::checkSameSegment);
+        // Merges may have replaced the segments that would reveal a rollback.
+        if (!rebuilt && checkpoint.history().divergesFrom(source.history(), checkpoint.lastSealedSequence())) {
+            throw rolledBack("with writes that the store has never had");
+        }
     }
 
     private void checkSameSegment(ListedSegment segment) {
@@ -223,6 +251,13 @@ final class CheckpointTarget implements Closeable {
                 || there.digest() != segment.digest()) {
             throw diverged(segment);
         }
+    }
+
+    /** Whether a new segment is a merge's copy of records whose present file the update will delete (I20). */
+    private boolean mayReplaceRecords(ListedSegment segment) {
+        return previous != null
+                && known(segment.id()).isEmpty()
+                && segment.minSequence() <= previous.lastSealedSequence();
     }
 
     private boolean removesData(CheckpointContent content) throws IOException {
@@ -255,6 +290,7 @@ final class CheckpointTarget implements Closeable {
         try {
             SegmentVerifier.check(listed -> directory.open(SegmentNames.segment(listed.id())), segment);
         } catch (CorruptionException e) {
+            copier.verifySource(segment); // most records of the bad file may be intact (I20)
             delete(segment.id());
             return false;
         }
@@ -274,10 +310,12 @@ final class CheckpointTarget implements Closeable {
         } catch (NoSuchFileException e) {
             return false;
         } catch (CorruptionException e) {
+            copier.verifySource(blob);
             directory.delete(blob.file());
             return false;
         }
         if (copier.hasOther(blob.file(), BlobFile.MAGIC, BlobFile.VERSION)) {
+            copier.verifySource(blob);
             directory.delete(blob.file());
             return false;
         }

@@ -26,6 +26,7 @@ import io.stave.engine.lock.StackGuard;
 import io.stave.engine.log.ActiveLog;
 import io.stave.engine.log.Sealer;
 import io.stave.engine.read.ReadPath;
+import io.stave.engine.recovery.BlobInventory;
 import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.segments.FilePin;
 import io.stave.engine.segments.LiveBlobs;
@@ -91,6 +92,9 @@ public final class Checkpoints {
 
         final List<LiveBlobs.Live> blobs;
 
+        /** If not, the directory had no blob files, and records that refer to lost ones were unknown. */
+        final boolean loaded = load.isComplete();
+
         /** As in a MANIFEST. */
         final @Nullable List<Drop> drops =
                 manifestEditor.allowsDrops() ? reads.drops().list() : null;
@@ -99,7 +103,7 @@ public final class Checkpoints {
         Point(long started, ImageSaver.Hold image) {
             this.started = started;
             this.image = image;
-            this.blobs = liveBlobs.list();
+            this.blobs = inventory.live().list();
             this.files = pin.get();
         }
 
@@ -129,7 +133,7 @@ public final class Checkpoints {
     private final ActiveLog log;
     private final Sealer sealer;
     private final Supplier<FilePin> pin;
-    private final LiveBlobs liveBlobs;
+    private final BlobInventory inventory;
     private final KeydirLoad load;
     private final ImageSaver imageSaver;
 
@@ -154,7 +158,7 @@ public final class Checkpoints {
         this.log = log;
         this.sealer = sealer;
         this.pin = () -> store.pinnedFiles.pin(store.publication.published());
-        this.liveBlobs = store.liveBlobs;
+        this.inventory = store.recovered.blobs();
         this.load = store.load;
         this.imageSaver = imageSaver;
     }
@@ -204,7 +208,7 @@ public final class Checkpoints {
     private Point fixPoint() {
         long started = Platform.nanoTime();
         StackGuard.ensureRoom();
-        if (!load.isComplete() && mayHaveBlobs()) {
+        if (!load.isComplete() && mayHaveBlobs(directory)) {
             load.await(); // the live blobs are unknown until then
         }
         lock.lock();
@@ -221,7 +225,7 @@ public final class Checkpoints {
         }
     }
 
-    private boolean mayHaveBlobs() {
+    private static boolean mayHaveBlobs(StoreDirectory directory) {
         try {
             return directory.list().stream().anyMatch(StoreFiles::isBlob);
         } catch (IOException e) {
@@ -278,7 +282,14 @@ public final class Checkpoints {
             }
             FileCopier copier = new FileCopier(directory, target, link, verify, this::ensureOpen);
             Manifest source = manifestEditor.manifest().withDrops(point.drops);
-            return into.fill(content(point), source, point.files.version(), copier, point.started);
+            List<ListedSegment> segments = listed(point.files);
+            // An update deletes the blobs that the store does not name, so in doubt the records decide (I20).
+            boolean inDoubt = into.isUpdate() && (point.loaded ? !inventory.allKnown() : mayHaveBlobs(target));
+            CheckpointTarget.BlobList blobs = () -> inDoubt
+                    ? LiveReferences.scan(target, segments, source.unfinishedDrops(), this::ensureOpen)
+                            .list(directory, clock.now())
+                    : blobs(point);
+            return into.fill(segments, blobs, source, point.files.version(), copier, point.started);
         } catch (IOException e) {
             ensureOpen();
             throw Failures.translate("taking a checkpoint of " + directory.path() + " in " + target.path(), e);
@@ -286,14 +297,14 @@ public final class Checkpoints {
     }
 
     /** Omits deleted blobs of expired values, whose keys are in the keydir from each open until the next sweep. */
-    private CheckpointContent content(Point point) throws IOException {
+    private List<BlobReference> blobs(Point point) throws IOException {
         List<BlobReference> needed = new ArrayList<>();
         for (LiveBlobs.Live live : point.blobs) {
             if (!clock.expired(live.expiry) || directory.exists(live.blob.file())) {
                 needed.add(live.blob);
             }
         }
-        return CheckpointContent.of(listed(point.files), needed);
+        return needed;
     }
 
     private static List<ListedSegment> listed(FilePin pin) {

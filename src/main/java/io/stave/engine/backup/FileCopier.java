@@ -78,24 +78,44 @@ final class FileCopier {
     /**
      * Links or copies a segment, and its hint if usable. Does not fsync the directory.
      *
+     * @param mustVerify whether to verify it even if the copier would not
      * @throws CorruptionException if the segment fails verification
      */
-    void transfer(ListedSegment segment) throws IOException {
+    void transfer(ListedSegment segment, boolean mustVerify) throws IOException {
         checkCancelled.run();
         String name = SegmentNames.segment(segment.id());
-        if (link && target.link(source, name)) {
-            linked++;
-        } else {
-            copy(name, segment.length());
-            copied++;
-            bytesCopied += segment.length();
-        }
-        if (verify.test(name)) {
-            try (ReadableFile file = target.open(name)) {
-                SegmentVerifier.scan(file, segment, record -> checkCancelled.run());
-            }
+        linkOrCopy(name, segment.length());
+        if (mustVerify || verify.test(name)) {
+            SegmentVerifier.scan(target, segment, record -> checkCancelled.run());
         }
         transferHint(segment);
+    }
+
+    private void linkOrCopy(String name, long length) throws IOException {
+        try {
+            if (link && target.link(source, name)) {
+                linked++;
+            } else {
+                copy(name, length);
+                copied++;
+                bytesCopied += length;
+            }
+        } catch (NoSuchFileException e) {
+            if (source.exists(name)) {
+                throw e;
+            }
+            throw new CorruptionException(name, 0, "a file of " + length + " bytes", "no file");
+        }
+    }
+
+    /** Throws {@link CorruptionException} unless the source has this segment intact. */
+    void verifySource(ListedSegment segment) throws IOException {
+        SegmentVerifier.scan(source, segment, record -> checkCancelled.run());
+    }
+
+    /** Throws {@link CorruptionException} unless the source has this blob intact. */
+    void verifySource(BlobReference blob) throws IOException {
+        BlobFile.verify(source, blob, checkCancelled);
     }
 
     /** Replaces the hint of a segment that the target already has. */
@@ -225,36 +245,16 @@ final class FileCopier {
     void transfer(BlobReference blob) throws IOException {
         checkCancelled.run();
         String name = blob.file();
-        if (link && target.link(source, name)) {
-            linked++;
-        } else {
-            copy(name, blob.fileLength());
-            copied++;
-            bytesCopied += blob.fileLength();
-        }
+        linkOrCopy(name, blob.fileLength());
         try {
             if (verify.test(name)) {
-                verify(target, blob, checkCancelled);
+                BlobFile.verify(target, blob, checkCancelled);
             }
         } catch (IOException | RuntimeException e) {
             // Do not leave a bad blob under its final name, because the next checkpoint does not verify its chunks
             // again.
             target.delete(name);
             throw e;
-        }
-    }
-
-    /** Reads and verifies a whole blob, calling {@code checkCancelled} for each chunk. */
-    static void verify(StoreDirectory directory, BlobReference blob, Runnable checkCancelled) throws IOException {
-        try (BlobFile file = BlobFile.open(directory, blob)) {
-            ByteBuffer chunk = ByteBuffer.allocate(blob.chunks() == 0 ? 0 : blob.chunkLength(0));
-            for (int i = 0; i < blob.chunks(); i++) {
-                checkCancelled.run();
-                chunk.clear();
-                file.read(i, chunk);
-            }
-        } catch (NoSuchFileException e) {
-            throw new CorruptionException(blob.file(), 0, "a blob of " + blob.length() + " bytes", "no file");
         }
     }
 

@@ -2,11 +2,15 @@ package io.stave.engine.backup;
 
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.blob.BlobReference;
+import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.RecordKind;
+import io.stave.engine.format.segment.RecordVisitor;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.segments.Drops;
+import io.stave.engine.segments.SegmentVerifier;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -35,12 +39,35 @@ final class LiveReferences {
     private final Map<ByteBuffer, Newest> byKey = new HashMap<>();
     private final Drops drops;
 
-    LiveReferences(Drops drops) {
+    private LiveReferences(Drops drops) {
         this.drops = drops;
     }
 
+    /** Verifies all records of these segments, calling {@code checkCancelled} for each. */
+    static LiveReferences scan(
+            StoreDirectory directory, List<ListedSegment> segments, List<Drop> drops, Runnable checkCancelled)
+            throws IOException {
+        LiveReferences references = new LiveReferences(Drops.of(drops, 0));
+        visit(directory, segments, checkCancelled, references::collect);
+        if (!references.byKey.isEmpty()) {
+            visit(directory, segments, checkCancelled, references::removeSuperseded);
+        }
+        return references;
+    }
+
+    private static void visit(
+            StoreDirectory source, List<ListedSegment> segments, Runnable checkCancelled, RecordVisitor visitor)
+            throws IOException {
+        for (ListedSegment segment : segments) {
+            SegmentVerifier.scan(source, segment, record -> {
+                checkCancelled.run();
+                visitor.record(record);
+            });
+        }
+    }
+
     /** First pass. */
-    void collect(RecordCursor record) {
+    private void collect(RecordCursor record) {
         if (record.kind() == RecordKind.BLOB) {
             BlobReference blob = BlobReference.decode(record.value(), "a record", record.offset());
             Newest found = new Newest(record.sequence(), record.expiry(), blob);
@@ -48,13 +75,8 @@ final class LiveReferences {
         }
     }
 
-    /** Whether there are no blob references, so that the second pass can be skipped. */
-    boolean isEmpty() {
-        return byKey.isEmpty();
-    }
-
     /** Second pass. */
-    void removeSuperseded(RecordCursor record) {
+    private void removeSuperseded(RecordCursor record) {
         ByteBuffer key = ByteBuffer.wrap(record.key());
         Newest noted = byKey.get(key);
         if (noted != null && record.sequence() > noted.sequence) {

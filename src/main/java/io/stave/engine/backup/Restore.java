@@ -4,21 +4,18 @@ import io.stave.CheckpointReport;
 import io.stave.CorruptionException;
 import io.stave.StoreIOException;
 import io.stave.engine.common.Failures;
+import io.stave.engine.format.blob.BlobFile;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.manifest.History;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
-import io.stave.engine.format.segment.RecordVisitor;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.ReadOnlyDirectory;
-import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.lock.Platform;
 import io.stave.engine.segments.CheckpointMarkers;
-import io.stave.engine.segments.Drops;
-import io.stave.engine.segments.SegmentVerifier;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -70,7 +67,8 @@ public final class Restore {
             try (StoreDirectory target = RealDirectory.create(directory);
                     CheckpointTarget into = CheckpointTarget.open(target, manifest)) {
                 FileCopier copier = new FileCopier(source, target, link, () -> {});
-                return into.fill(verified.content, manifest, version, copier, started);
+                return into.fill(
+                        verified.content.segments(), verified.content::blobs, manifest, version, copier, started);
             }
         } catch (IOException e) {
             throw Failures.translate("taking a checkpoint of " + checkpoint + " in " + directory, e);
@@ -98,27 +96,13 @@ public final class Restore {
                         + " is not sealed. Open it and take a checkpoint");
             }
         }
-        LiveReferences references = new LiveReferences(Drops.of(manifest.unfinishedDrops(), 0));
-        scan(source, manifest, references::collect);
-        if (!references.isEmpty()) {
-            scan(source, manifest, references::removeSuperseded);
-        }
+        LiveReferences references =
+                LiveReferences.scan(source, manifest.segments(), manifest.unfinishedDrops(), () -> {});
         Collection<BlobReference> blobs = references.list(source, Platform.now().toEpochMilli());
         for (BlobReference blob : blobs) {
-            FileCopier.verify(source, blob, () -> {});
+            BlobFile.verify(source, blob, () -> {});
         }
         return new Verified(manifest, CheckpointContent.of(manifest.segments(), blobs));
-    }
-
-    private static void scan(StoreDirectory source, Manifest manifest, RecordVisitor visitor) throws IOException {
-        for (ListedSegment segment : manifest.segments()) {
-            String name = SegmentNames.segment(segment.id());
-            try (ReadableFile file = source.open(name)) {
-                SegmentVerifier.scan(file, segment, visitor);
-            } catch (NoSuchFileException e) {
-                throw new CorruptionException(name, 0, "a segment that the MANIFEST lists", "no file");
-            }
-        }
     }
 
     /** Copies a verified checkpoint and verifies the copy. */
@@ -131,7 +115,7 @@ public final class Restore {
                 .orElse(0);
         try (CheckpointTarget into = CheckpointTarget.openEmpty(target)) {
             FileCopier copier = new FileCopier(source, target, false, () -> {});
-            return into.fill(verified.content, manifest, version, copier, started);
+            return into.fill(verified.content.segments(), verified.content::blobs, manifest, version, copier, started);
         }
     }
 }

@@ -50,7 +50,7 @@ public final class BlobInventory {
     private final Set<Long> referenced = new HashSet<>();
     private final LiveBlobs live = new LiveBlobs();
     private final List<String> deleted = new ArrayList<>();
-    private boolean allKnown = true;
+    private volatile boolean allKnown = true;
 
     /**
      * Must be called before the store accepts writes. Uploads started before {@code oldestUpload} (epoch milliseconds)
@@ -88,11 +88,14 @@ public final class BlobInventory {
      * blobs.
      */
     public List<Long> reconcile() throws IOException {
-        if (!files.isEmpty() || !journals.isEmpty()) {
-            Map<Long, Reference> references = readReferences();
+        // Also without any blob file, because all of them may be lost.
+        List<Location> locations = new ArrayList<>();
+        keydir.forEach(Location.BLOB, location -> locations.add(location.copy()));
+        if (!locations.isEmpty()) {
+            Map<Long, Reference> references = readReferences(locations);
             keydir.forEach(Location.BLOB, location -> markReferenced(location, references));
-            cleanUpUploads();
         }
+        cleanUpUploads();
         List<Long> orphans = new ArrayList<>();
         for (long id : files) {
             if (allKnown && !referenced.contains(id) && (journals.contains(id) || !strays.keepBlob(id))) {
@@ -101,6 +104,11 @@ public final class BlobInventory {
         }
         strays.warn();
         return orphans;
+    }
+
+    /** Whether {@link #reconcile} could read all references, so that {@link #live} lacks no blob. */
+    public boolean allKnown() {
+        return allKnown;
     }
 
     /** Deletes an orphaned blob during the open. */
@@ -121,9 +129,7 @@ public final class BlobInventory {
     private record Reference(BlobReference blob, long expiry, boolean gone) {}
 
     /** Reads the records between two passes over the keydir, because writers wait while it visits their stripe. */
-    private Map<Long, Reference> readReferences() {
-        List<Location> locations = new ArrayList<>();
-        keydir.forEach(Location.BLOB, location -> locations.add(location.copy()));
+    private Map<Long, Reference> readReferences(List<Location> locations) {
         RecordReader reader = new RecordReader();
         Map<Long, Reference> references = new HashMap<>();
         for (Location location : locations) {

@@ -8,6 +8,7 @@ import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.format.segment.SegmentScanner;
 import io.stave.engine.io.ReadableFile;
+import io.stave.engine.io.StoreDirectory;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 
@@ -29,6 +30,16 @@ public final class SegmentVerifier {
      */
     public static void scan(ReadableFile file, ListedSegment segment, RecordVisitor visitor) throws IOException {
         scan(new SegmentScanner(), file, segment, visitor);
+    }
+
+    /** The same for the segment's file in a directory. A missing file is corruption. */
+    public static void scan(StoreDirectory directory, ListedSegment segment, RecordVisitor visitor) throws IOException {
+        String name = SegmentNames.segment(segment.id());
+        try (ReadableFile file = directory.open(name)) {
+            scan(file, segment, visitor);
+        } catch (NoSuchFileException e) {
+            throw new CorruptionException(name, 0, "a segment that the MANIFEST lists", "no file");
+        }
     }
 
     /** The same, reusing the buffer of {@code scanner}. */

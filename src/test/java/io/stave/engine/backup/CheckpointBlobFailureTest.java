@@ -182,7 +182,7 @@ class CheckpointBlobFailureTest {
             assertEquals(1, checkpoint(store, target).blobs());
 
             reopened.delete(blob(reopened));
-            assertThrows(StoreIOException.class, () -> checkpoint(store, new SimulatedDirectory()));
+            assertThrows(CorruptionException.class, () -> checkpoint(store, new SimulatedDirectory()));
         }
         try (Stave opened = open(CheckpointStores.copyOf(target))) {
             assertNull(opened.get(CheckpointStores.key(0)));

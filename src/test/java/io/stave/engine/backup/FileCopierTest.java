@@ -41,7 +41,7 @@ class FileCopierTest {
                 closed.set(true);
             }
         });
-        assertThrows(StoreClosedException.class, () -> copier.transfer(log.sealed()));
+        assertThrows(StoreClosedException.class, () -> copier.transfer(log.sealed(), false));
         assertTrue(closed.get(), "the segment was not read");
         assertEquals(2, target.count(FileOp.READ, GateDirectory::segment), "the header and the first read buffer");
     }

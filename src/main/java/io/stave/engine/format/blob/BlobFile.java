@@ -51,6 +51,21 @@ public final class BlobFile implements Closeable {
         }
     }
 
+    /** Reads and verifies a whole blob, calling {@code checkCancelled} for each chunk. */
+    public static void verify(StoreDirectory directory, BlobReference blob, Runnable checkCancelled)
+            throws IOException {
+        try (BlobFile file = open(directory, blob)) {
+            ByteBuffer chunk = ByteBuffer.allocate(blob.chunks() == 0 ? 0 : blob.chunkLength(0));
+            for (int i = 0; i < blob.chunks(); i++) {
+                checkCancelled.run();
+                chunk.clear();
+                file.read(i, chunk);
+            }
+        } catch (NoSuchFileException e) {
+            throw new CorruptionException(blob.file(), 0, "a blob of " + blob.length() + " bytes", "no file");
+        }
+    }
+
     private static BlobTable table(ReadableFile file, BlobReference reference) throws IOException {
         ByteBuffer header = FileHeader.read(file, MAGIC, VERSION);
         FileHeader.verifyIdentity(header, file.name(), FileHeader.storeId(header), reference.id());
