@@ -328,10 +328,12 @@ public final class Engine extends AbstractStoreReader
     @Override
     public BatchResult apply(Batch batch, WriteOptions writeOptions) {
         Object jfrEvent = storage.events.beginOperation();
-        try (StagedBlobs blobs = components.writes.blobs.stage()) {
+        try (StagedBlobs blobs = components.writes.blobs.stage(() -> BatchWrites.conditionsOf(batch, storage))) {
             WriteRequest request = blobs.referredBy(batch(batch, writeOptions, blobs));
             submit(request);
             return request.result();
+        } catch (StagedBlobs.KnownConflictException e) {
+            return e.result;
         } finally {
             storage.events.ended(jfrEvent, "apply");
         }

@@ -1,11 +1,14 @@
 package io.stave.engine.blob;
 
+import io.stave.BatchResult;
 import io.stave.engine.common.ExpiryClock;
+import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.write.PutExpiry;
 import io.stave.engine.write.Write;
 import io.stave.engine.write.WriteQueue;
+import io.stave.engine.write.WriteRequest;
 import java.nio.ByteBuffer;
 
 /** Writes the record that refers to a finished blob, which is the blob's commit point. */
@@ -38,6 +41,19 @@ public final class BlobCommit {
         public static Condition version(long expected) {
             return new Condition(Write.Condition.VERSION, expected);
         }
+    }
+
+    /** Whether a condition holds now. If not, the put fails without writing its blob. */
+    boolean holds(KeyBytes key, Condition condition) {
+        return condition.kind != Write.Condition.VERSION
+                || check(WriteRequest.check(key, reads.fingerprint(key), condition.expectedVersion))
+                        .applied();
+    }
+
+    /** Evaluates a request without writes. Like any other, it waits for the pending writes that decide it (I2). */
+    BatchResult check(WriteRequest conditions) {
+        long unused = writeQueue.write(conditions);
+        return conditions.result();
     }
 
     /** Writes a blob reference. Returns its version, or 0 if the condition failed. */

@@ -1,6 +1,7 @@
 package io.stave.engine.blob;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.stave.BatchResult;
 import io.stave.BlobUpload;
 import io.stave.BlobWriter;
 import io.stave.Options;
@@ -26,12 +27,14 @@ import io.stave.engine.segments.ObsoleteFiles;
 import io.stave.engine.storage.Storage;
 import io.stave.engine.write.DirectWriteGuard;
 import io.stave.engine.write.Write;
+import io.stave.engine.write.WriteRequest;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 
 /**
  * Writes blobs: large values stored in separate files. A blob's file is complete and fsynced before the record that
@@ -92,15 +95,23 @@ public final class Blobs {
     public long put(KeyBytes key, ByteBuffer value, Condition condition, WriteOptions writeOptions) {
         enter();
         try {
-            return commit(target(key, writeOptions), write(value), condition);
+            return commit.holds(key, condition) ? commit(target(key, writeOptions), write(value), condition) : 0;
         } finally {
             exit();
         }
     }
 
-    /** Begins the blobs of a batch or transaction. The caller closes the result after the commit. */
-    public StagedBlobs stage() {
-        return new StagedBlobs(this, largeBytes);
+    /**
+     * Begins the blobs of a batch or transaction. The caller closes the result after the commit.
+     *
+     * @param conditions supplies the commit without its writes, which is evaluated before the first blob is written
+     */
+    public StagedBlobs stage(Supplier<WriteRequest> conditions) {
+        return new StagedBlobs(this, largeBytes, conditions);
+    }
+
+    BatchResult check(WriteRequest conditions) {
+        return commit.check(conditions);
     }
 
     /** Deletes a blob that no record refers to. A stopped store leaves it to the next open (I8). */

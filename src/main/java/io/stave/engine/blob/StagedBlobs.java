@@ -1,11 +1,13 @@
 package io.stave.engine.blob;
 
+import io.stave.BatchResult;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.write.BatchWrites;
 import io.stave.engine.write.WriteRequest;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,13 +16,27 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StagedBlobs implements BatchWrites.LargeValues, AutoCloseable {
 
+    /** Ends a commit whose conditions have failed before its first blob was written. */
+    public static final class KnownConflictException extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        public final transient BatchResult result;
+
+        KnownConflictException(BatchResult result) {
+            super(null, null, false, false);
+            this.result = result;
+        }
+    }
+
     private final Blobs blobs;
+    private final Supplier<WriteRequest> conditions;
     private final int threshold;
     private final List<BlobReference> staged = new ArrayList<>();
     private @Nullable WriteRequest request;
     private boolean entered;
 
-    StagedBlobs(Blobs blobs, int threshold) {
+    StagedBlobs(Blobs blobs, int threshold, Supplier<WriteRequest> conditions) {
+        this.conditions = conditions;
         this.blobs = blobs;
         this.threshold = threshold;
     }
@@ -33,6 +49,12 @@ public final class StagedBlobs implements BatchWrites.LargeValues, AutoCloseable
         if (!entered) {
             blobs.enter();
             entered = true;
+        }
+        if (staged.isEmpty()) {
+            BatchResult checked = blobs.check(conditions.get());
+            if (!checked.applied()) {
+                throw new KnownConflictException(checked);
+            }
         }
         BlobReference blob = blobs.write(value);
         staged.add(blob);

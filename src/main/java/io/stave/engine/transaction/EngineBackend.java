@@ -106,7 +106,7 @@ sealed class EngineBackend implements Backend permits SnapshotBackend {
                 return context.store().compareAndSet(only.key(), lastVersionRead, value, how) != Stave.NO_VERSION;
             }
         }
-        try (StagedBlobs blobs = context.blobs().stage()) {
+        try (StagedBlobs blobs = context.blobs().stage(this::validation)) {
             CommitRecords records = new CommitRecords(context, writes, blobs, durability);
             // A small commit is copied under the writers' lock, where no key should be hashed.
             List<Write> prepared = records.bytes() > WriteRequest.LARGE ? records : new ArrayList<>(records);
@@ -115,7 +115,14 @@ sealed class EngineBackend implements Backend permits SnapshotBackend {
             boolean applied = submit(blobs.referredBy(request));
             committedVersion = applied && !records.isEmpty() ? request.result().version(records.size() - 1) : 0;
             return applied;
+        } catch (StagedBlobs.KnownConflictException e) {
+            return false;
         }
+    }
+
+    /** Validates the reads, and keeps the turn. */
+    private WriteRequest validation() {
+        return WriteRequest.commit(reads, List.of(), 0, false, Durability.OS, () -> {});
     }
 
     @Override

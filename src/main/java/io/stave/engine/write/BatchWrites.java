@@ -7,6 +7,8 @@ import io.stave.engine.common.KeyBytes;
 import io.stave.engine.storage.Storage;
 import io.stave.internal.Bounds;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +25,28 @@ public record BatchWrites(
         /** Writes a blob and returns its encoded reference, or returns null if the value belongs in its record. */
         @Nullable
         ByteBuffer stage(ByteBuffer value);
+    }
+
+    /** Returns a request that only evaluates the conditions of a batch. */
+    public static WriteRequest conditionsOf(Batch batch, Storage store) {
+        List<Write> conditions = new ArrayList<>();
+        batch.forEach(new Batch.Visitor() {
+            @Override
+            public void put(ByteBuffer key, ByteBuffer value, WriteOptions options) {}
+
+            @Override
+            public void delete(ByteBuffer key) {}
+
+            @Override
+            public void dropRange(ByteBuffer from, @Nullable ByteBuffer to) {}
+
+            @Override
+            public void require(ByteBuffer key, long expectedVersion) {
+                KeyBytes bytes = KeyBytes.of(key);
+                conditions.add(Write.condition(bytes, store.reads.fingerprint(bytes), expectedVersion, Durability.OS));
+            }
+        });
+        return WriteRequest.check(conditions);
     }
 
     void addTo(WriteRequest request) {

@@ -173,6 +173,15 @@ public final class WriteRequest {
         return request;
     }
 
+    /** Creates a request that only checks the version of a key. */
+    public static WriteRequest check(KeyBytes key, Fingerprint fingerprint, long expectedVersion) {
+        return check(List.of(Write.condition(key, fingerprint, expectedVersion, Durability.OS)));
+    }
+
+    static WriteRequest check(List<Write> conditions) {
+        return new WriteRequest(Durability.OS, 0, 0, List.of(), conditions, null, null);
+    }
+
     /** Creates a request that writes a tombstone for each key, provided that all are absent. */
     public static WriteRequest purge(List<KeyBytes> keys, ReadPath reads) {
         List<Write> writes = new ArrayList<>();
