@@ -41,7 +41,7 @@ final class LoadCompletion implements KeydirLoad.Observer {
         if (!orphanedBlobs.isEmpty()) {
             // A write during the load may have replaced a blob's last reference. That write must be durable before the
             // blob is deleted, and a snapshot may still need the blob.
-            store.writes.queue.force();
+            store.writes.queue.forceThen(store.writes.syncNotice::write);
             orphanedBlobs.forEach(id -> store.storage.pinnedFiles.deleteBlob(0, () -> store.writes.blobs.delete(id)));
         }
         for (ListedSegment segment : store.storage.load.unread()) {

@@ -11,6 +11,7 @@ import io.stave.engine.log.ActiveLog;
 import io.stave.engine.log.HintProducer;
 import io.stave.engine.log.PeriodicSync;
 import io.stave.engine.log.Sealer;
+import io.stave.engine.log.SyncNotice;
 import io.stave.engine.segments.PinnedFiles;
 import io.stave.engine.storage.Storage;
 import io.stave.engine.write.GroupCommit;
@@ -31,6 +32,7 @@ public final class WritePath {
 
     public final WriteQueue queue;
     final ActiveLog log;
+    final SyncNotice syncNotice;
     final Sealer sealer;
     final PeriodicSync periodicSync;
     final KeydirUpdater keydirUpdater;
@@ -54,6 +56,7 @@ public final class WritePath {
         HintProducer hints = new HintProducer(storage);
         this.sealer = new Sealer(storage, hints, sealed);
         this.log = new ActiveLog(storage, options.segmentLength(), hints, sealer);
+        this.syncNotice = new SyncNotice(storage, log);
         this.periodicSync = new PeriodicSync(log, this::appendSyncMarker, changeSignal, storage);
         this.keydirUpdater = new KeydirUpdater(
                 storage.reading.keydir(),

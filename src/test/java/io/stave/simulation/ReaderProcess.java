@@ -1,9 +1,11 @@
 package io.stave.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.ReadOnlyStave;
+import io.stave.StoreIOException;
 import io.stave.engine.ReadOnlyEngine;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -48,9 +50,34 @@ final class ReaderProcess {
     /** Refreshes and reads. {@code checks} receives the comparison with the model. */
     void refresh(int key, Dice dice, Consumer<Runnable> checks) {
         if (run.includes(Operation.READER)) {
-            run.reachIf(store().refresh(), Milestone.READER_ADVANCED);
-            read(view -> dice.oneIn(3) ? run.reads.all(name(), view) : run.reads.any(name(), view, key, dice), checks);
+            String gone = null;
+            while (true) {
+                run.reachIf(store().refresh(), Milestone.READER_ADVANCED);
+                try {
+                    read(
+                            view -> dice.oneIn(3)
+                                    ? run.reads.all(name(), view)
+                                    : run.reads.any(name(), view, key, dice),
+                            checks);
+                    return;
+                } catch (StoreIOException e) {
+                    if (!e.getMessage().contains("Refresh it") || mayLackTheReplacement()) {
+                        throw e;
+                    }
+                    // A concurrent write may have replaced the blob since the refresh.
+                    assertNotEquals(gone, e.getMessage(), "a refresh was not enough");
+                    gone = e.getMessage();
+                }
+            }
         }
+    }
+
+    /** A fault can cost the sync marker, or the tombstone of an expired blob. */
+    private boolean mayLackTheReplacement() {
+        return !run.host.isUndisturbed()
+                || !run.host.isSpaceAmple()
+                || run.includes(Operation.CROWDED_DISK)
+                || run.hasReached(Milestone.REPAIRED);
     }
 
     private void readDuringRefresh(Dice dice) {

@@ -334,6 +334,11 @@ public final class ManifestEditor {
         edit(m -> replace(m, Set.of(id), List.of()));
     }
 
+    /** Records the synced length of each unsealed segment, for readers in other processes. */
+    public void synced(Map<Long, Long> forced) {
+        edit(m -> m.withForced(forced));
+    }
+
     /**
      * Replaces a merge's inputs with its outputs. This is the commit point of the merge (I7).
      *

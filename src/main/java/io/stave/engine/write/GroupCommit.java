@@ -16,6 +16,7 @@ import io.stave.engine.lock.Platform;
 import io.stave.engine.log.ActiveLog;
 import io.stave.engine.log.GroupRecords;
 import io.stave.engine.log.PeriodicSync;
+import io.stave.engine.log.SyncNotice;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.segments.Drops;
@@ -36,6 +37,7 @@ import org.jspecify.annotations.Nullable;
 public final class GroupCommit {
 
     private final ActiveLog log;
+    private final SyncNotice syncNotice;
     private final ManifestEditor manifestEditor;
     private final KeydirUpdater keydirUpdater;
     private final ReadPath reads;
@@ -73,6 +75,7 @@ public final class GroupCommit {
             LongConsumer garbage,
             Consumer<BlobReference> blobRemoval) {
         this.log = log;
+        this.syncNotice = new SyncNotice(store, log);
         this.leadership = store.leadership;
         this.manifestEditor = store.manifestEditor;
         this.keydirUpdater = keydirUpdater;
@@ -160,6 +163,9 @@ public final class GroupCommit {
             if (force) {
                 controller.synced();
                 changeSignal.changed();
+                if (loading && records.hasBlob()) {
+                    syncNotice.write(); // ReplacedBlobs may delete one
+                }
                 releaseBlobs();
             } else {
                 group.quick = blobs.isEmpty() && !controller.throttling() && !log.diskIsLow();
@@ -268,6 +274,7 @@ public final class GroupCommit {
     /** Deletes replaced blobs, now that the records that replaced them are durable. */
     private void releaseBlobs() {
         if (blobs.anyUnreferenced()) {
+            syncNotice.write();
             blobs.takeUnreferenced().forEach(blobRemoval);
         }
     }

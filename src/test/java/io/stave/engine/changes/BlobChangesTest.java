@@ -202,7 +202,7 @@ class BlobChangesTest {
     }
 
     @Test
-    void readerLearnsOfADeletedBlobAlthoughTheFirstSyncMarkerFails() {
+    void readerLearnsOfANewBlobAlthoughTheFirstSyncMarkerFails() {
         GateDirectory gate = new GateDirectory(disk);
         AtomicBoolean failed = new AtomicBoolean();
         gate.rule((operation, name, position, length) -> {
@@ -214,8 +214,7 @@ class BlobChangesTest {
         });
         try (Stave store = Engine.open(gate, options, false);
                 ReadOnlyStave reader = ReadOnlyEngine.open(new SimulatedProcess(disk), options, true)) {
-            store.put(BLOB, new byte[2000]);
-            long version = store.delete(BLOB);
+            long version = store.put(BLOB, new byte[2000]);
             Background.await(() -> reader.refresh() && reader.version() == version);
             assertTrue(failed.get());
         }

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.Durability;
 import io.stave.MergePolicy;
 import io.stave.Options;
+import io.stave.ReadOnlyStave;
 import io.stave.Snapshot;
 import io.stave.Stave;
 import io.stave.StaveException;
@@ -116,6 +117,9 @@ class ShortLivedProcessesTest {
                     assertEquals(VALUE_LENGTH + run - 1, before.get(KEY).length);
                 }
                 assertFalse(StoreInternals.keydirLoad(store).isComplete());
+                try (ReadOnlyStave reader = Stave.openReadOnly(path)) {
+                    assertEquals(VALUE_LENGTH + run, reader.get(KEY).length);
+                }
             }
             assertEquals(1, blobs());
         }

@@ -134,12 +134,12 @@ public record Manifest(
         return withSegments(changed);
     }
 
-    /** Returns a copy of the same generation, with these synced lengths for active segments. */
+    /** Returns a copy of the same generation, with at least these synced lengths for active segments. */
     public Manifest withForced(Map<Long, Long> lengths) {
         List<ListedSegment> changed = segments.stream()
                 .map(segment -> segment.isSealed() || !lengths.containsKey(segment.id())
                         ? segment
-                        : segment.withForced(lengths.get(segment.id())))
+                        : segment.withForced(Math.max(segment.length(), lengths.get(segment.id()))))
                 .toList();
         return copy(generation, sequenceCeiling, segmentIdCeiling, changed, history);
     }
