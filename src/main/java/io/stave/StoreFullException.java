@@ -69,12 +69,12 @@ public final class StoreFullException extends StaveException {
         this.usable = UNKNOWN;
     }
 
-    /** {@return the bytes that the write required, if known} */
+    /** {@return the bytes that the write required, including the room to index and merge it, if known} */
     public OptionalLong needed() {
         return needed == UNKNOWN ? OptionalLong.empty() : OptionalLong.of(needed);
     }
 
-    /** {@return the bytes that were available, if known} */
+    /** {@return the bytes that were available to it, without reserved space, if known} */
     public OptionalLong usable() {
         return usable == UNKNOWN ? OptionalLong.empty() : OptionalLong.of(usable);
     }

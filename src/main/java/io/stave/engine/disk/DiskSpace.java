@@ -15,6 +15,7 @@ import io.stave.engine.segments.Segment;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
@@ -57,6 +58,12 @@ public final class DiskSpace {
      */
     private static final int TIGHT_FACTOR = 32;
 
+    /**
+     * 1/N of a reading is assured to queued writes. The leader spends half before its next one, and a batch may need
+     * room for its copy too.
+     */
+    private static final int ASSURED_SHARE = 8;
+
     private final StoreDirectory directory;
     private final LiveSegments segments;
     private final SegmentSizing sizing;
@@ -84,10 +91,9 @@ public final class DiskSpace {
     /** The threshold below which puts are throttled. */
     private long near;
 
-    /**
-     * Whether the last append was rejected. If so, puts are rejected before they join a group that may contain deletes.
-     */
-    private volatile boolean low;
+    // The bytes that the write queue may hold without a new reading. Any thread's reading updates them.
+    private volatile long assuredForPuts = Long.MAX_VALUE;
+    private volatile long assuredForDeletes = Long.MAX_VALUE;
 
     /** The most recently reported level. */
     private final AtomicReference<Level> reportedLevel = new AtomicReference<>(Level.AMPLE);
@@ -129,8 +135,8 @@ public final class DiskSpace {
         return shares(Copies.of(segments.list(), longSegments::isReserved));
     }
 
-    /** How much the merge share grows with a segment from which a merge may have to copy {@code bytes}. */
-    private long growthForCopy(long bytes) {
+    /** How much the merge share grows with a segment from which a merge may have to copy {@code bytes}. Thread-safe. */
+    public long growthForCopy(long bytes) {
         if (bytes <= sizing.now()) {
             return 0;
         }
@@ -171,12 +177,13 @@ public final class DiskSpace {
     }
 
     /**
-     * Throws if there is no space to append {@code bytes}. An {@code urgent} append may use the share for deletes.
+     * Throws if there is no space to append {@code bytes}.
      *
      * @param later the bytes that the append adds to its segment's hint and to MANIFESTs
      * @param copy the bytes that a merge may have to copy in order to reclaim a part of the append
+     * @param urgent how many of the bytes may come from the share for deletes
      */
-    public void admit(long bytes, long later, long copy, boolean urgent) throws IOException {
+    public void admit(long bytes, long later, long copy, long urgent) throws IOException {
         long needed = bytes + later + (copy > coveredCopy ? growthForCopy(copy) : 0);
         left -= Math.min(left, needed);
         if (needed <= credit) {
@@ -194,26 +201,41 @@ public final class DiskSpace {
         if (left < near || reportedLevel.get() != Level.AMPLE) {
             report(shares, all);
         }
-        if (needed > spendable) {
-            low = true;
-            spendable = urgent ? all + rootReservedBytes() - shares.floorForDeletes() : spendable;
-        }
-        if (needed > spendable) {
-            spendable = settled(urgent);
-        }
-        if (needed > spendable) {
-            refusal.run();
-            throw full(bytes, spendable);
+        if (needed > spendable && !headroom(shares, all).admits(needed, urgent)) {
+            Headroom settled = settled();
+            if (!settled.admits(needed, urgent)) {
+                throw refuse(bytes, needed, urgent >= needed ? settled.forDeletes() : settled.forPuts());
+            }
         }
         makeRoom(bytes);
     }
 
+    /** The bytes that writes may spend. They are negative if reserved space is missing. */
+    public record Headroom(long forPuts, long forDeletes) {
+        boolean admits(long needed, long urgent) {
+            return needed <= forDeletes && (needed <= urgent || needed - urgent <= forPuts);
+        }
+    }
+
+    /** Takes a reading, which is exact if {@code needed} bytes may not fit. Thread-safe. */
+    public Headroom headroom(long needed, boolean onlyDeletes) throws IOException {
+        DiskShares shares = shares();
+        long all = freeFor(needed, shares);
+        report(shares, all);
+        Headroom room = headroom(shares, all);
+        return room.admits(needed, onlyDeletes ? needed : 0) ? room : settled();
+    }
+
+    private Headroom headroom(DiskShares shares, long all) throws IOException {
+        return new Headroom(all - shares.floorForPuts(), all + rootReservedBytes() - shares.floorForDeletes());
+    }
+
     /** Returns the spendable bytes, after waiting for any file deletion in progress. */
-    private long settled(boolean urgent) throws IOException {
+    private Headroom settled() throws IOException {
         round.deleting.lock();
         round.mutex.lock();
         try {
-            return urgent ? spendableByDeletes() : file.all() - shares().floorForPuts();
+            return new Headroom(file.all() - shares().floorForPuts(), spendableByDeletes());
         } finally {
             round.mutex.unlock();
             round.deleting.unlock();
@@ -261,7 +283,8 @@ public final class DiskSpace {
     /** Records that an admitted append ran out of space because another process used it. */
     public void refused() {
         credit = 0;
-        low = true;
+        assuredForPuts = 0;
+        assuredForDeletes = 0;
         refusal.run();
     }
 
@@ -270,21 +293,14 @@ public final class DiskSpace {
         return left < near;
     }
 
-    /** Throws if an append was recently rejected and a put of {@code bytes} would be too. Thread-safe. */
-    public void checkPut(long bytes) throws IOException {
-        if (low) {
-            DiskShares shares = shares();
-            long spendable = freeFor(bytes, shares) - shares.floorForPuts();
-            if (bytes > spendable) {
-                throw full(bytes, spendable);
-            }
-            low = false;
-        }
+    /** The bytes that queued writes may total without a {@link #headroom} reading. Thread-safe. */
+    public long assured(boolean onlyDeletes) {
+        return onlyDeletes ? assuredForDeletes : assuredForPuts;
     }
 
-    /** Whether {@link #checkPut} has to ask the file system. Thread-safe. */
-    public boolean checksPuts() {
-        return low;
+    /** By how much two readings may differ because of partially filled blocks. Thread-safe. */
+    public long tolerance() {
+        return DiskShares.slack(file.volumeBytes());
     }
 
     /** Throws if there is no space for {@code bytes} of a blob. Thread-safe. */
@@ -295,17 +311,22 @@ public final class DiskSpace {
         report(shares, all);
         long forFiles = all - shares.floorForPuts();
         if (bytes > forFiles) {
-            refusal.run();
-            throw full(bytes, forFiles);
+            throw refuse(bytes, bytes, forFiles);
         }
     }
 
-    private StoreFullException full(long bytes, long spendable) {
-        String store = directory.path().toString();
-        String advice = links.advice();
-        return advice == null
-                ? new StoreFullException(store, bytes, Math.max(0, spendable))
-                : new StoreFullException(store, bytes, Math.max(0, spendable), " The write was undone." + advice);
+    /** Wakes the merges, and returns the failure of a write of {@code bytes}. Thread-safe. */
+    public StoreFullException refuse(long bytes, long needed, long spendable) {
+        refusal.run();
+        String parts = needed == bytes
+                ? ""
+                : " Its records take " + bytes + " bytes, and indexing and merging them another " + (needed - bytes)
+                        + ".";
+        String advice = Objects.requireNonNullElse(
+                links.advice(),
+                " Free disk space, or delete keys and merge. If a delete was refused, merge, then retry it.");
+        return new StoreFullException(
+                directory.path().toString(), needed, Math.max(0, spendable), " The write was undone." + parts + advice);
     }
 
     // ---- The methods below may be called from any thread.
@@ -324,7 +345,10 @@ public final class DiskSpace {
     private long freeFor(long bytes, DiskShares shares) throws IOException {
         long all = file.all();
         boolean scarce = all - shares.floorForPuts() - bytes < LOW_SPACE_SEGMENTS * sizing.now();
-        return scarce && evictCache.getAsBoolean() ? file.all() : all;
+        all = scarce && evictCache.getAsBoolean() ? file.all() : all;
+        assuredForPuts = (all - bytes - shares.floorForPuts()) / ASSURED_SHARE;
+        assuredForDeletes = (all - bytes - shares.floorForDeletes()) / ASSURED_SHARE;
+        return all;
     }
 
     /** Returns which writes are rejected, or soon will be. */

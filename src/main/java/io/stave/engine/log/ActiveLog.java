@@ -78,7 +78,8 @@ public final class ActiveLog implements AutoCloseable {
         this.errorHandler = store.errorHandler;
         this.space = store.space;
         this.sizing = store.sizing;
-        this.groupLimit = (int) Math.min(GroupRecords.CAPACITY, Math.max(0, segmentLength - SegmentHeader.LENGTH));
+        this.groupLimit = (int) Math.min(
+                GroupRecords.CAPACITY, Math.max(0, Math.min(segmentLength, sizing.maxLength()) - SegmentHeader.LENGTH));
         this.next = new SegmentPreallocator(store);
         this.hints = hints;
         this.sealer = sealer;
@@ -92,18 +93,6 @@ public final class ActiveLog implements AutoCloseable {
         return groupLimit;
     }
 
-    /**
-     * Throws if the disk was recently full and still is. This keeps a put out of a group where it would make deletes
-     * fail.
-     */
-    public void checkPut(long bytes) {
-        try {
-            space.checkPut(bytes);
-        } catch (IOException e) {
-            throw Failures.translate("checking free space in " + directory.path(), e, errorHandler);
-        }
-    }
-
     /** See {@link DiskSpace#isLow}. Leader only. */
     public boolean diskIsLow() {
         return space.isLow();
@@ -114,8 +103,9 @@ public final class ActiveLog implements AutoCloseable {
      * since the last one. On failure, either the group is removed from the file or the store is stopped.
      *
      * @param forced whether the group will be fsynced next
+     * @param urgentBytes how much of it may use the disk space that is reserved for deletes
      */
-    public Segment append(GroupRecords group, boolean forced) {
+    public Segment append(GroupRecords group, boolean forced, long urgentBytes) {
         assert leadership.isHeld();
         SegmentAppender appender;
         long bytes = (long) group.bytes() + RecordFormat.HEADER_LENGTH;
@@ -125,7 +115,7 @@ public final class ActiveLog implements AutoCloseable {
                     bytes,
                     group.hintBytes() + space.growthForDrops(ManifestEditor.DROP_COPIES * listed),
                     bytesToCopy(group),
-                    group.puts() == 0);
+                    group.puts() == 0 ? Long.MAX_VALUE : urgentBytes);
             appender = appenderFor(group, bytes);
             appender.reserve(bytes);
             if (!space.isLow()) {

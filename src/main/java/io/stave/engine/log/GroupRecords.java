@@ -2,7 +2,6 @@ package io.stave.engine.log;
 
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.blob.BlobReference;
-import io.stave.engine.format.hint.HintWriter;
 import io.stave.engine.format.segment.DropChanges;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.RecordKind;
@@ -321,7 +320,7 @@ public final class GroupRecords {
         containsBatch |= continues;
         blob |= record.kind == RecordKind.BLOB;
         dropRecords |= drop;
-        hintBytes += drop ? 0 : HintWriter.bytesFor(record.key.length(), record.expires());
+        hintBytes += record.hintBytes();
         dropBytes += record.dropped == null ? 0 : record.recordLength();
         lastSequence = sequence;
     }

@@ -1,6 +1,7 @@
 package io.stave.engine.log;
 
 import io.stave.engine.common.KeyBytes;
+import io.stave.engine.format.hint.HintWriter;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.keydir.Fingerprint;
@@ -71,5 +72,12 @@ public abstract class NewRecord {
     /** The record's flags, excluding the batch flag. */
     final int flags() {
         return expires() ? RecordFormat.EXPIRY : 0;
+    }
+
+    /** The bytes that the record adds to its segment's hint. */
+    public final int hintBytes() {
+        return kind == RecordKind.DROP || kind == RecordKind.DROP_END
+                ? 0
+                : HintWriter.bytesFor(key.length(), expires());
     }
 }

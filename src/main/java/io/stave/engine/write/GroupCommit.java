@@ -128,17 +128,6 @@ public final class GroupCommit {
         }
     }
 
-    /** Returns the failure for this many bytes of puts if there is no disk space for them, or else null. */
-    @Nullable
-    StaveException checkRoom(int bytes) {
-        try {
-            log.checkPut(bytes);
-            return null;
-        } catch (StaveException e) {
-            return e;
-        }
-    }
-
     private void commitChecked(WriteGroup group) {
         GroupRecords records = group.records;
         if (records.count() > 0) {
@@ -146,7 +135,8 @@ public final class GroupCommit {
                 controller.admit(records.bytes(), log.diskIsLow());
             }
             manifestEditor.reserveUpTo(records.lastSequence());
-            Segment segment = NoInline.get(() -> log.append(records, group.force()));
+            Segment segment =
+                    NoInline.get(() -> log.append(records, group.force(), group.urgentBytes + group.toleratedBytes));
             boolean force = group.force() || needsSync(records);
             if (force) {
                 long start = Platform.nanoTime();

@@ -28,6 +28,15 @@ final class WriteGroup {
     /** The number of batches in this group. */
     int batches;
 
+    /** The disk space that its requests need; see {@link SpaceAdmission}. */
+    long diskBytes;
+
+    /** The part of that which may come from the share for deletes. */
+    long urgentBytes;
+
+    /** By how much the leader's reading of the free space may fall short of the one that admitted a request. */
+    long toleratedBytes;
+
     // Allocated lazily: an unsynced write is so fast that every allocation counts.
     private List<Runnable> tasks = List.of();
 
@@ -119,6 +128,13 @@ final class WriteGroup {
         return firstWaiting;
     }
 
+    /** Marks the request, if any, that has written all records of this failed group. */
+    void blameSoleWriter() {
+        for (WriteRequest each = firstWaiting; each != null; each = each.next) {
+            each.failedAlone = each.sequences() == records.count();
+        }
+    }
+
     /** Returns the list of waiting requests, followed by {@code others}. No request may be added afterwards. */
     @Nullable
     WriteRequest waitingBefore(@Nullable WriteRequest others) {
@@ -135,6 +151,9 @@ final class WriteGroup {
         force = false;
         intervalNanos = Long.MAX_VALUE;
         batches = 0;
+        diskBytes = 0;
+        urgentBytes = 0;
+        toleratedBytes = 0;
         tasks = List.of();
         firstAsync = null;
         lastAsync = null;

@@ -9,7 +9,6 @@ import io.stave.StoreFullException;
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.NanoClock;
 import io.stave.engine.common.Worker;
-import io.stave.engine.disk.DiskSpace;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.lock.Leadership;
 import io.stave.engine.lock.LockRank;
@@ -20,6 +19,7 @@ import io.stave.engine.log.ActiveLog;
 import io.stave.engine.log.GroupRecords;
 import io.stave.engine.storage.Storage;
 import io.stave.internal.NoInline;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -47,8 +47,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Guarantees.</b> Groups are appended, synced and published one at a time, in sequence order (I1, I2). A writer
  * returns only when its group has finished. If a group fails, all queued groups fail too, because their conditions may
- * depend on its writes. If the leader fails unexpectedly, the store stops and every waiter receives the failure
- * ({@link #failAll}, I8).
+ * depend on its writes. So {@link SpaceAdmission} keeps out requests that do not fit on the disk. If the leader fails
+ * unexpectedly, the store stops and every waiter receives the failure ({@link #failAll}, I8).
  *
  * <p><b>Errors.</b> A request joins completely or not at all. From then on other threads depend on it, so taking and
  * handing over leadership, ending a group and waking its writers must work on a full heap (I22).
@@ -57,6 +57,9 @@ public final class WriteQueue {
 
     /** The maximum number of groups that a leader commits after its own. */
     private static final int MAX_EXTRA_GROUPS = 16;
+
+    /** How often a request is repeated because its group, or an earlier one, ran out of disk space. */
+    private static final int MAX_SPACE_RETRIES = 3;
 
     /** Spinning pays off only while there is a processor for each waiter and one for the leader. */
     private static final int PROCESSORS = Runtime.getRuntime().availableProcessors();
@@ -68,7 +71,7 @@ public final class WriteQueue {
     private final int maxHeapBytes;
 
     private final Conditions conditions;
-    private final DiskSpace space;
+    private final SpaceAdmission space;
     private final BackgroundErrorHandler errorHandler;
     private final Worker committer;
     private final Worker completer;
@@ -111,7 +114,7 @@ public final class WriteQueue {
         this.maxHeapBytes = store.settings.largeBytes() / 8 * 9;
         this.groupCommit = groupCommit;
         this.conditions = new Conditions(store.reads, store.clock, lock);
-        this.space = store.space;
+        this.space = new SpaceAdmission(store, lock, this::awaitPending);
         this.leadership = store.leadership;
         this.errorHandler = store.errorHandler;
         this.committer = store.worker("stave-commit", () -> Worker.UNTIL_WOKEN);
@@ -143,15 +146,15 @@ public final class WriteQueue {
 
     private long commit(WriteRequest request) {
         StackGuard.ensureRoom();
-        boolean retried = false;
+        int retries = 0;
         while (true) {
             prepare(request);
             boolean lead;
             boolean spin;
             lock.lock();
             try {
-                ensureRoom(request);
-                if (mayLackRoom(request) || !admit(request)) {
+                ensureOpen();
+                if (!admit(request)) {
                     continue;
                 }
                 WriteGroup joined = join(request);
@@ -180,14 +183,15 @@ public final class WriteQueue {
                 return request.version();
             }
             // Retry a request that wrote nothing (a failed condition or a barrier), since only other writes failed.
-            // Also retry, once, deletes that ran out of space in a group with puts: puts are now rejected up front, and
-            // deletes may use the reserve.
+            // Also retry if the disk was unexpectedly full: the space is measured now, other writes may have been the
+            // cause, and deletes may use the reserve.
             boolean applied = request.sequences() > 0;
-            boolean retry = request.onlyDeletes() && failure instanceof StoreFullException && !retried;
+            int maxRetries = !request.failedAlone ? MAX_SPACE_RETRIES : request.onlyDeletes() ? 1 : 0;
+            boolean retry = failure instanceof StoreFullException && retries < maxRetries;
             if (failure instanceof StoreFailedException || (applied && !retry)) {
                 throw failure;
             }
-            retried |= applied;
+            retries += applied ? 1 : 0;
         }
     }
 
@@ -206,8 +210,17 @@ public final class WriteQueue {
      * conditions.
      */
     public <R> CompletableFuture<R> writeAsync(WriteRequest request, Overflow overflow, Supplier<R> result) {
+        boolean wasFull = space.isFull();
         try {
             return enqueue(request, overflow, result);
+        } catch (StoreFullException e) {
+            if (wasFull && !request.onlyDeletes()) {
+                throw e; // stops a producer that does not look at its futures
+            }
+            CompletableFuture<R> refused = new CompletableFuture<>();
+            var unused = enqueue(WriteRequest.check(List.of()), overflow, () -> e)
+                    .whenComplete((inOrder, failure) -> refused.completeExceptionally(e));
+            return refused;
         } finally {
             request.freeCopy();
         }
@@ -218,7 +231,6 @@ public final class WriteQueue {
         completer.ensureProgress(); // before the write joins a group
         if (request.isLarge()) {
             // Block or reject before allocating memory for the copy.
-            checkRoom(request);
             lock.lock();
             try {
                 awaitAsyncRoom(request, overflow);
@@ -233,7 +245,7 @@ public final class WriteQueue {
             lock.lock();
             try {
                 awaitAsyncRoom(request, overflow);
-                if (mayLackRoom(request) || !admit(request)) {
+                if (!admit(request)) {
                     continue;
                 }
                 AsyncWrite<R> write = new AsyncWrite<>(future, result.get(), request.bytes(), completeGroup);
@@ -331,6 +343,7 @@ public final class WriteQueue {
 
     /** Does the work that can be done outside the lock, before each attempt to join. */
     private void prepare(WriteRequest request) {
+        space.prepare(request);
         if (request.lacksCopy() && request.bytes() > maxHeapBytes) {
             request.copyTo(GroupRecords.offHeap(directory, request.bytes()));
         } else if (request.lacksCopy() && request.isLarge()) {
@@ -345,20 +358,17 @@ public final class WriteQueue {
         }
         request.prepare(conditions);
         request.directWrites = DirectWriteGuard.examine(this, request);
-        checkRoom(request);
-    }
-
-    /** This may query the file system. The failure is thrown later, unless the store turns out to be closed. */
-    private void checkRoom(WriteRequest request) {
-        request.noRoom = mayLackRoom(request) ? groupCommit.checkRoom(request.bytes()) : null;
     }
 
     // ---- under the lock ----
 
-    /** Evaluates the conditions and assigns sequences. Returns false if the request must re-read its keys. */
+    /** Evaluates the conditions and assigns sequences. Returns false if the request must be prepared again. */
     @GuardedBy("lock")
     private boolean admit(WriteRequest request) {
         boolean decided = request.decide(conditions, groups, nextSequence);
+        if (request.sequences() > 0 && !space.admits(request)) {
+            return false;
+        }
         if (request.version() != 0 && !request.directWrites.isEmpty()) {
             DirectWriteGuard.check(request.directWrites);
         }
@@ -373,6 +383,9 @@ public final class WriteQueue {
     private @Nullable WriteGroup join(WriteRequest request) {
         WriteGroup group = request.join(groups);
         nextSequence += request.sequences();
+        if (group != null && request.sequences() > 0) {
+            space.joined(request, group);
+        }
         return group;
     }
 
@@ -384,22 +397,9 @@ public final class WriteQueue {
     }
 
     @GuardedBy("lock")
-    private void ensureRoom(WriteRequest request) {
-        ensureOpen();
-        if (request.noRoom != null) {
-            throw request.noRoom;
-        }
-    }
-
-    /** Whether the request has puts and the disk was last found full. They would make a group's deletes fail too. */
-    private boolean mayLackRoom(WriteRequest request) {
-        return !request.onlyDeletes() && space.checksPuts();
-    }
-
-    @GuardedBy("lock")
     private void awaitAsyncRoom(WriteRequest request, Overflow overflow) {
         try {
-            ensureRoom(request);
+            ensureOpen();
             async.await(request.bytes(), overflow);
         } catch (StoreFailedException e) {
             throw errorHandler.reported(e);
@@ -487,6 +487,9 @@ public final class WriteQueue {
         boolean leadInBackground = false;
         lock.lock();
         try {
+            if (failure != null) {
+                group.blameSoleWriter();
+            }
             ended = end(group, failure, null);
             if (failure != null) {
                 ended = endWaiting(failure, ended);
@@ -532,6 +535,7 @@ public final class WriteQueue {
             completer.execute(first);
         }
         WriteRequest ended = group.waitingBefore(others);
+        space.ended(group);
         groups.ended(group, failure != null);
         return ended;
     }

@@ -3,7 +3,6 @@ package io.stave.engine.write;
 import io.stave.Batch;
 import io.stave.BatchResult;
 import io.stave.Durability;
-import io.stave.StaveException;
 import io.stave.StoreFailedException;
 import io.stave.WriteOptions;
 import io.stave.engine.common.KeyBytes;
@@ -70,9 +69,16 @@ public final class WriteRequest {
 
     private List<Bounds> dropped = List.of();
 
-    /** Why the disk cannot take the request, or null. Set before the lock is taken. */
-    @Nullable
-    StaveException noRoom;
+    // The lengths of all records, of the puts among them, and of their hint entries. Valid once it is prepared.
+    int recordBytes;
+    int putBytes;
+    long hintBytes;
+
+    /** Null unless disk space is too scarce to admit the request without measuring it. */
+    SpaceAdmission.@Nullable Check spaceCheck;
+
+    /** Whether its own append has failed, in a group without other records. */
+    boolean failedAlone;
 
     /** Its writes of keys that a function on its thread has read. Set before the lock is taken. */
     List<DirectWriteGuard.Hit> directWrites = List.of();
@@ -126,7 +132,7 @@ public final class WriteRequest {
         List<Write> conditions = write.condition == Write.Condition.ALWAYS ? List.of() : writes;
         WriteRequest request =
                 new WriteRequest(write.durability, 1, write.recordLength(), writes, conditions, null, null);
-        request.onlyDeletes = !write.isPut();
+        request.note(write);
         return request;
     }
 
@@ -203,6 +209,7 @@ public final class WriteRequest {
         int bytes = writes.stream().mapToInt(Write::recordLength).sum();
         WriteRequest request = new WriteRequest(Durability.OS, writes.size(), bytes, writes, conditions, null, null);
         request.isPurge = true;
+        writes.forEach(request::note);
         return request;
     }
 
@@ -232,6 +239,10 @@ public final class WriteRequest {
         return new BatchResult(applied(), failedCondition, version(), applied() ? count : 0);
     }
 
+    int count() {
+        return count;
+    }
+
     /** The total size of the records and conditions. */
     int bytes() {
         return bytes;
@@ -257,6 +268,9 @@ public final class WriteRequest {
 
     private void note(Write write) {
         onlyDeletes &= !write.isPut();
+        recordBytes += write.recordLength();
+        putBytes += write.isPut() ? write.recordLength() : 0;
+        hintBytes += write.hintBytes();
         if (write.dropped != null) {
             dropped = dropped.isEmpty() ? new ArrayList<>() : dropped;
             dropped.add(write.dropped);
@@ -332,6 +346,9 @@ public final class WriteRequest {
     private void translate(BatchWrites entries) {
         writes.clear();
         conditions.clear();
+        recordBytes = 0;
+        putBytes = 0;
+        hintBytes = 0;
         dropped = List.of();
         try {
             entries.addTo(this);
@@ -372,6 +389,7 @@ public final class WriteRequest {
      */
     boolean decide(Conditions decisions, GroupQueue groups, long first) {
         boolean again = false;
+        joined = false; // an earlier attempt was undone
         firstSequence = 0;
         absent = false;
         dependsOn = null;

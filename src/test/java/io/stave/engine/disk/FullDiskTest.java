@@ -9,7 +9,6 @@ import io.stave.Durability;
 import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.ReadOnlyStave;
-import io.stave.SegmentStats;
 import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.StoreFullException;
@@ -20,10 +19,8 @@ import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.Keys;
 import io.stave.engine.model.ModelValue;
 import io.stave.engine.model.SimulatedProcess;
-import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.QuietLog;
-import io.stave.engine.write.WriteRequest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -143,44 +140,6 @@ class FullDiskTest {
                 assertTrue(store.delete(Keys.value(i, 8)) > 0, "deletes succeed on a full disk");
             }
         }
-    }
-
-    /** The put gets the whole group rejected. */
-    @Test
-    void deleteSucceedsOnFullDiskWhenPutInSameGroupIsRejected() throws Exception {
-        directory.capacity(120_000);
-        GateDirectory gated = new GateDirectory(directory);
-        try (Stave store = Engine.open(gated, OPTIONS.mergePolicy(MergePolicy.manual()), false)) {
-            fill(store, 0);
-            List<SegmentStats> segments = store.stats().segments();
-            Background.await(() -> store.stats().segments().stream()
-                            .filter(segment -> segment.state() == SegmentStats.State.SEALED)
-                            .count()
-                    >= segments.size() - 1); // their hints take space
-            long capacity = 120_000;
-            while (!tryPut(store, new byte[] {1}, 10)) {
-                capacity += 200;
-                directory.capacity(capacity);
-            }
-            directory.capacity(capacity + 1000);
-            // Ignore fsyncs from the concurrent creation of the next segment.
-            GateDirectory.Gate gate = gated.hold(
-                    GateDirectory.FileOp.FORCE,
-                    name -> GateDirectory.segment(name)
-                            && !Thread.currentThread().getName().startsWith("stave-roll"));
-            Background<Long> leader = Background.run(() -> store.put(new byte[] {1}, new byte[10]));
-            gate.awaitArrivals(1);
-            Background<Long> put = Background.run(() -> store.put(new byte[] {2}, new byte[3000]))
-                    .awaitParkedOn(WriteRequest.class);
-            Background<Long> delete =
-                    Background.run(() -> store.delete(Keys.value(0, 8))).awaitParkedOn(WriteRequest.class);
-            gated.open(gate);
-            assertTrue(leader.join() > 0);
-            assertThrows(StoreFullException.class, put::join);
-            assertTrue(delete.join() > 0);
-            assertFalse(store.contains(Keys.value(0, 8)));
-        }
-        assertEquals(List.of(), directory.leaks());
     }
 
     private static boolean tryPut(Stave store, byte[] key, int length) {

@@ -219,9 +219,9 @@ class AppendFailureTest {
         assertArrayEquals(VALUE, store.get(key(2)));
     }
 
-    /** A condition may depend on the failed write, so everything queued after it fails too. */
+    /** A condition may depend on the failed write, so nothing queued after it is appended as it is. */
     @Test
-    void writesQueuedAfterAFailedAppendAlsoFail() throws Exception {
+    void writesQueuedAfterAFailedAppendAreReevaluatedOrFail() throws Exception {
         long first = store.put(key(1), VALUE);
         GateDirectory.Gate gate = directory.hold(FileOp.WRITE, GateDirectory::segment);
         failNextWrite(full());
@@ -233,7 +233,7 @@ class AppendFailureTest {
         CompletableFuture<Long> async = store.putAsync(key(2), VALUE);
         directory.open(gate);
         assertThrows(StoreFullException.class, failing::join);
-        assertThrows(StoreFullException.class, conditional::join);
+        assertEquals(0, conditional.join());
         ExecutionException failure = assertThrows(ExecutionException.class, async::get);
         assertTrue(failure.getCause() instanceof StoreFullException);
         assertArrayEquals(VALUE, store.get(key(1)));

@@ -325,8 +325,8 @@ class BatchConditionsTest {
         CompletableFuture<BatchResult> async = store.applyAsync(writes().require(KEY, version + 1));
         directory.open(gate);
         assertThrows(StoreFullException.class, failing::join);
-        assertThrows(StoreFullException.class, small::join);
-        assertThrows(StoreFullException.class, large::join);
+        assertFalse(small.join().applied());
+        assertFalse(large.join().applied());
         assertEquals(0, alone.join().failedCondition(), "reevaluated");
         ExecutionException failure = assertThrows(ExecutionException.class, () -> async.get(10, TimeUnit.MINUTES));
         assertTrue(failure.getCause() instanceof StoreFullException);

@@ -222,10 +222,10 @@ class BatchFailureTest {
         breakOff(directory, 100, 50, new NoSpaceException("a segment", null));
         directory.open(gate);
         leader.join();
-        assertThrows(StoreFullException.class, put::join);
+        assertTrue(put.join() > 0, "it is repeated, and then fits");
         assertTrue(deleting.join().applied());
         assertTrue(deletingMuch.join().applied());
-        assertEquals(1, store.stats().keys());
+        assertEquals(2, store.stats().keys());
         store.close();
     }
 
