@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.TreeSet;
 import org.apache.kafka.common.IsolationLevel;
 import org.jspecify.annotations.Nullable;
@@ -118,7 +119,7 @@ final class TimeIndex {
         return found;
     }
 
-    private List<byte[]> within(TreeSet<byte[]> set, long minTime, long maxTime) {
+    private List<byte[]> within(NavigableSet<byte[]> set, long minTime, long maxTime) {
         List<byte[]> found = new ArrayList<>();
         for (byte[] key : set.descendingSet()) {
             long time = layout.time(key);

@@ -4,6 +4,7 @@ import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -200,7 +201,7 @@ final class TransactionBuffer {
         }
 
         /** Returns the next write within the bounds, or the first one if the key is null. */
-        private @Nullable Write after(TreeMap<byte[], Write> writes, byte @Nullable [] key) {
+        private @Nullable Write after(NavigableMap<byte[], Write> writes, byte @Nullable [] key) {
             Map.Entry<byte[], Write> next;
             if (selection.forward()) {
                 next = key == null ? writes.ceilingEntry(selection.from()) : writes.higherEntry(key);
