@@ -407,6 +407,7 @@ public final class ManifestEditor {
         try {
             errorHandler.check();
             Manifest next = change.apply(manifest).withRetention(retention.state());
+            long nextDropBytes = dropBytes(next); // nothing may throw once it is installed (I22)
             try {
                 install(next);
             } catch (IOException e) {
@@ -420,7 +421,7 @@ public final class ManifestEditor {
             sequenceCeiling = next.sequenceCeiling();
             history = next.history();
             allowsDrops = next.drops() != null;
-            listedDropBytes = dropBytes(next);
+            listedDropBytes = nextDropBytes;
             epochPending = false;
         } finally {
             mutex.unlock();
