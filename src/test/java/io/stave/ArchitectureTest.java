@@ -162,6 +162,14 @@ class ArchitectureTest {
         assertEquals(Set.of("ControlledThread", "Platform", "RandomBytes", "Scheduler"), callers);
     }
 
+    /** On a full heap, a read lock can stay held, and an executor can lose a task (I22). */
+    @Test
+    void engineAvoidsClassesThatAFullHeapBreaks() {
+        forbid(
+                resideInAPackage("io.stave.engine.."),
+                nameMatching("java\\.util\\.concurrent\\.(locks\\.ReentrantReadWriteLock|ThreadPoolExecutor)"));
+    }
+
     /** Fault injection replaces {@code engine.io}, and would miss any other file access. */
     @Test
     void libraryAccessesFilesOnlyThroughEngineIo() {

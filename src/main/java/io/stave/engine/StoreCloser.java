@@ -24,6 +24,13 @@ public final class StoreCloser {
     @GuardedBy("lock")
     private boolean stopped;
 
+    @GuardedBy("lock")
+    private boolean released;
+
+    /** What the close throws once it has released everything. */
+    @GuardedBy("lock")
+    private @Nullable RuntimeException failure;
+
     public StoreCloser(StoreComponents components) {
         this.components = components;
         this.storage = components.storage;
@@ -32,7 +39,7 @@ public final class StoreCloser {
     /**
      * Closes the store. A failure to make data durable is thrown after all resources are freed, and the next open
      * recovers from it. If an {@code Error} prevents a component from stopping, nothing is freed, since that component
-     * may still be using it. Calling this again resumes from there.
+     * may still be using it. After any {@code Error}, calling this again resumes from there (I22).
      */
     public void close() throws IOException {
         StackGuard.ensureRoom();
@@ -51,6 +58,9 @@ public final class StoreCloser {
                 components.closed = true;
                 stopWriters(true);
                 stopped = true;
+                trySettle();
+            }
+            if (!released) {
                 closeComponents();
             }
         } finally {
@@ -58,15 +68,22 @@ public final class StoreCloser {
         }
     }
 
-    private void closeComponents() throws IOException {
-        Throwable failure = null;
+    @GuardedBy("lock")
+    private void trySettle() {
         try {
             settle();
-        } catch (RuntimeException | Error e) {
-            // Possibly out of memory. The lock and the mappings must still be released.
+        } catch (RuntimeException e) {
             failure = e;
+        } catch (Error e) {
+            // Possibly out of memory. The lock and the mappings must still be released.
+            failure = storage.errorHandler.stop(e);
         }
+    }
+
+    @GuardedBy("lock")
+    private void closeComponents() throws IOException {
         components.writes.sealer.close();
+        storage.errorHandler.retryAnnouncement();
         failure = failure == null ? unreportedFailure() : failure;
         stopReads();
         storage.events.close();
@@ -81,12 +98,11 @@ public final class StoreCloser {
                 throw e;
             }
             failure.addSuppressed(e);
+        } finally {
+            released = storage.isUnlocked();
         }
-        if (failure instanceof Error error) {
-            throw error;
-        }
-        if (failure instanceof RuntimeException exception) {
-            throw exception;
+        if (failure != null) {
+            throw failure;
         }
     }
 

@@ -70,6 +70,7 @@ public final class StoreComponents {
      * Returns the delay until the next whole second, so that all stores share one wake-up.
      */
     private long tick() {
+        storage.errorHandler.retryAnnouncement();
         try {
             storage.directory.keepLock();
             maintenance.imageSaver.tick();

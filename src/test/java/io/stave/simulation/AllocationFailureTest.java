@@ -24,7 +24,19 @@ class AllocationFailureTest {
 
     @Test
     void writeIsAtomicAndEndsWhereverAnErrorStrikes() throws Exception {
-        sweep(Phase.WRITES, "WriteQueue|GroupQueue|GroupRecords\\.add|NoInline|Futures|Claims\\.remove");
+        sweep(
+                Phase.WRITES,
+                "WriteQueue|GroupQueue|GroupRecords\\.add|NoInline|Futures|PurgeQueue\\.passed|Claims\\.remove");
+    }
+
+    @Test
+    void maintenanceResumesOrTheStoreStops() throws Exception {
+        sweep(Phase.MAINTENANCE, "Scheduler|Worker|Checkpoints\\.start|Drops\\.bytes|InputDeleter");
+    }
+
+    @Test
+    void closeThatFailsCanBeRepeated() throws Exception {
+        sweep(Phase.CLOSE, "StoreCloser|Storage|Reclaimer");
     }
 
     /** An ordinary run tries only the sites whose names start with a match of {@code usualSites}. */

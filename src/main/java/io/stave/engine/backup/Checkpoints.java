@@ -10,6 +10,7 @@ import io.stave.StoreIOException;
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.Failures;
+import io.stave.engine.common.Futures;
 import io.stave.engine.common.Scheduler;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.manifest.ListedSegment;
@@ -180,18 +181,29 @@ public final class Checkpoints {
     public CompletableFuture<CheckpointReport> start(Destination destination, CheckpointOptions options) {
         CompletableFuture<CheckpointReport> result = new CompletableFuture<>();
         Point point = fixPoint();
-        Runnable finish = () -> {
-            try {
-                // The point is closed first, so a callback may close the store or take a checkpoint.
-                result.complete(finishInOrder(point, destination, options));
-            } catch (RuntimeException | Error e) {
-                result.completeExceptionally(e);
+        try {
+            if (scheduler.tryRun("stave-checkpoint", () -> finishInto(result, point, destination, options))) {
+                return result;
             }
-        };
-        if (!scheduler.tryRun("stave-checkpoint", finish)) {
-            finish.run();
+        } catch (Error e) {
+            point.close(); // or later checkpoints and the close would wait for it
+            throw e;
         }
+        finishInto(result, point, destination, options);
         return result;
+    }
+
+    private void finishInto(
+            CompletableFuture<CheckpointReport> result,
+            Point point,
+            Destination destination,
+            CheckpointOptions options) {
+        try {
+            // The point is closed first, so a callback may close the store or take a checkpoint.
+            Futures.complete(result, finishInOrder(point, destination, options));
+        } catch (RuntimeException | Error e) {
+            Futures.fail(result, e);
+        }
     }
 
     /**

@@ -28,6 +28,8 @@ public final class BackgroundErrorHandler {
     private final StoreFailedException withoutMemory =
             new StoreFailedException(new OutOfMemoryError("the heap was too full to describe the failure"));
 
+    private volatile @Nullable Throwable unannounced;
+
     /** Whether the application has received the failure. If not, closing the store must report it. */
     private volatile boolean reported;
 
@@ -58,11 +60,24 @@ public final class BackgroundErrorHandler {
     /** Stops all writes, including for background failures that no caller sees. Only the first failure is kept. */
     public void fail(Throwable failure) {
         if (cause.compareAndSet(null, failure)) {
-            try {
-                stopped.accept(failure);
-            } catch (Error e) {
-                // The store has stopped all the same.
-            }
+            announce(failure);
+        }
+    }
+
+    private void announce(Throwable failure) {
+        try {
+            stopped.accept(failure);
+        } catch (Error e) {
+            unannounced = failure;
+        }
+    }
+
+    /** Passes on a failure that a full heap has kept from the log and the listener. One thread at a time. */
+    public void retryAnnouncement() {
+        Throwable failure = unannounced;
+        if (failure != null) {
+            unannounced = null;
+            announce(failure);
         }
     }
 

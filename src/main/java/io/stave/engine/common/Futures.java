@@ -5,8 +5,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Completes the application's futures. That can need memory, so on a full heap these methods retry until there is some
- * (I22). A repeated completion keeps the result, and runs the dependents that are left.
+ * Completes futures. That can need memory, so on a full heap these methods retry until there is some (I22). A repeated
+ * completion keeps the result, and runs the dependents that are left.
  */
 public final class Futures {
 
@@ -14,7 +14,7 @@ public final class Futures {
 
     private Futures() {}
 
-    public static <T> void complete(CompletableFuture<T> future, T result) {
+    public static <T extends @Nullable Object> void complete(CompletableFuture<T> future, @Nullable T result) {
         finish(future, result, null);
     }
 
@@ -22,7 +22,8 @@ public final class Futures {
         finish(future, null, failure);
     }
 
-    private static <T> void finish(CompletableFuture<T> future, @Nullable T result, @Nullable Throwable failure) {
+    private static <T extends @Nullable Object> void finish(
+            CompletableFuture<T> future, @Nullable T result, @Nullable Throwable failure) {
         while (true) {
             try {
                 boolean unused = failure == null ? future.complete(result) : future.completeExceptionally(failure);

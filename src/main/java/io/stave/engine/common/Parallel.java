@@ -36,7 +36,7 @@ public final class Parallel {
             while (helpers.size() < count) {
                 helpers.add(Scheduler.SHARED.start(name, work));
             }
-        } catch (OutOfMemoryError e) {
+        } catch (OutOfMemoryError | InternalError e) {
             // No memory for another thread. The running ones take over its share.
         }
         work.run();
@@ -56,6 +56,7 @@ public final class Parallel {
         Work(List<T> parts, Task<T> task) {
             this.parts = parts;
             this.task = task;
+            failure.compareAndSet(null, null); // the first call in a JVM allocates, which could lose a failure
         }
 
         @Override

@@ -113,6 +113,8 @@ public final class RecoverableErrors {
                 }
                 logger.debug(work.begins, cause);
             }
+        } catch (OutOfMemoryError | InternalError e) {
+            // The work is retried all the same. A failure that lasts is recorded then.
         } finally {
             mutex.unlock();
         }

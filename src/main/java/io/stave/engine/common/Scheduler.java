@@ -1,22 +1,13 @@
 package io.stave.engine.common;
 
-import io.stave.engine.lock.Interrupts;
 import io.stave.engine.lock.Mutex;
 import io.stave.engine.lock.Platform;
 import java.security.PrivilegedAction;
 import java.util.Collection;
-import java.util.Collections;
-import java.util.List;
-import java.util.Set;
-import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -41,8 +32,9 @@ public final class Scheduler {
     static final long NEVER = Long.MAX_VALUE;
 
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-    private static final long KEEP_ALIVE_SECONDS = 2;
-    private static final long EXIT_POLL_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
+
+    // Constants, because the first use of a literal allocates.
+    private static final String TIMER = "stave-timer";
     private static final String IDLE = "stave-idle";
 
     /** A user of the timer. It stores its own deadline, so that scheduling cannot fail on a full heap. */
@@ -63,20 +55,9 @@ public final class Scheduler {
     final Mutex mutex = new Mutex();
 
     // Written under the mutex.
-    private volatile @Nullable Pool pool;
+    private volatile @Nullable ThreadPool pool;
     private volatile boolean hasTimer;
     private long nextTick = NEVER;
-
-    /** The threads that serve the clients until none is left. */
-    private final class Pool {
-        final Set<Thread> threads = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
-        final ExecutorService executor = new ThreadPoolExecutor(
-                0, Integer.MAX_VALUE, KEEP_ALIVE_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), body -> {
-                    Thread thread = factory.newThread(body);
-                    threads.add(thread);
-                    return thread;
-                });
-    }
 
     public Scheduler(ThreadFactory factory) {
         this.factory = factory;
@@ -104,14 +85,14 @@ public final class Scheduler {
      */
     public CompletableFuture<?> start(String name, Runnable task) {
         ClassLoader loader = Thread.currentThread().getContextClassLoader();
-        CompletableFuture<?> ended = new CompletableFuture<>();
+        CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
         execute(() -> {
             try {
                 label(name, loader);
                 task.run();
             } finally {
                 label(IDLE, Scheduler.class.getClassLoader());
-                ended.complete(null);
+                Futures.complete(ended, null);
             }
         });
         return ended;
@@ -126,7 +107,7 @@ public final class Scheduler {
                 var unused = start(name, task);
             }
             return true;
-        } catch (OutOfMemoryError e) {
+        } catch (OutOfMemoryError | InternalError e) {
             return false;
         }
     }
@@ -145,19 +126,15 @@ public final class Scheduler {
     }
 
     private void executeInPool(Runnable task) {
-        Pool current = pool;
-        try {
-            (current == null ? pool() : current).executor.execute(task);
-        } catch (RejectedExecutionException e) {
-            executeInPool(task); // the last client has just shut that pool down
-        }
+        ThreadPool current = pool;
+        (current == null ? pool() : current).execute(task);
     }
 
-    private Pool pool() {
+    private ThreadPool pool() {
         mutex.lock();
         try {
             if (pool == null) {
-                pool = new Pool();
+                pool = new ThreadPool(factory);
             }
             return pool;
         } finally {
@@ -176,7 +153,7 @@ public final class Scheduler {
 
     /** Removes a client. After the last one, waits for the threads to exit. */
     void unregister(Client client) {
-        Pool ending;
+        ThreadPool ending;
         mutex.lock();
         try {
             ending = pool;
@@ -190,15 +167,7 @@ public final class Scheduler {
         } finally {
             mutex.unlock();
         }
-        ending.executor.shutdown();
-        long deadline =
-                Platform.nanoTime() + TimeUnit.SECONDS.toNanos(KEEP_ALIVE_SECONDS); // a task may belong to no client
-        for (Thread thread : List.copyOf(ending.threads)) {
-            // Thread.join waits in a monitor, which would pin a virtual thread.
-            while (thread != Thread.currentThread() && thread.isAlive() && Platform.nanoTime() < deadline) {
-                Interrupts.sleepThrough(EXIT_POLL_NANOS);
-            }
-        }
+        ending.close();
     }
 
     /** Announces a client's new deadline. Returns false if the timer has no thread; the next call retries. */
@@ -228,7 +197,7 @@ public final class Scheduler {
             mutex.lock();
             try {
                 if (!hasTimer && !clients.isEmpty()) {
-                    Pool owner = pool();
+                    ThreadPool owner = pool();
                     execute(() -> runTimer(owner));
                     hasTimer = true;
                 }
@@ -238,8 +207,8 @@ public final class Scheduler {
         }
     }
 
-    private void runTimer(Pool owner) {
-        Thread.currentThread().setName("stave-timer");
+    private void runTimer(ThreadPool owner) {
+        Thread.currentThread().setName(TIMER);
         int threads = 0;
         for (long lastTick = -TICK_NANOS; awaitTick(owner, lastTick + TICK_NANOS); ) {
             long now = Platform.nanoTime();
@@ -253,7 +222,7 @@ public final class Scheduler {
                 }
                 threads = Math.min(waiting, earliest <= lastTick ? Math.max(1, 2 * threads) : 1);
                 dispatch(owner, threads);
-            } catch (OutOfMemoryError e) {
+            } catch (OutOfMemoryError | InternalError e) {
                 earliest = now;
             }
             lastTick = Platform.nanoTime();
@@ -262,7 +231,7 @@ public final class Scheduler {
     }
 
     /** Returns false once the pool has been shut down. */
-    private boolean awaitTick(Pool owner, long notBefore) {
+    private boolean awaitTick(ThreadPool owner, long notBefore) {
         mutex.lock();
         try {
             while (pool == owner) {
@@ -280,29 +249,32 @@ public final class Scheduler {
     }
 
     /** Holds no lock, since creating threads is slow on a busy machine. Each must arrive before the next is added. */
-    private void dispatch(Pool owner, int threads) {
+    private void dispatch(ThreadPool owner, int threads) {
         try {
-            for (int i = 0; i < threads; i++) {
-                CompletableFuture<?> arrived = new CompletableFuture<>();
-                Platform.execute(owner.executor, () -> {
-                    arrived.complete(null);
+            for (int i = 0; i < threads && pool == owner; i++) {
+                CompletableFuture<@Nullable Void> arrived = new CompletableFuture<>();
+                Platform.execute(owner, () -> {
+                    Futures.complete(arrived, null);
                     runDue(false);
                 });
                 Object unused = Platform.join(arrived);
             }
-        } catch (RejectedExecutionException e) {
-            // The last client has left.
-        } catch (OutOfMemoryError e) {
+
+        } catch (OutOfMemoryError | InternalError e) {
             runDue(true);
         }
     }
 
     private void runDue(boolean borrowed) {
         long now = Platform.nanoTime();
-        for (Client client : clients) {
-            if (client.due() <= now) {
-                client.runHere(borrowed);
+        try {
+            for (Client client : clients) {
+                if (client.due() <= now) {
+                    client.runHere(borrowed);
+                }
             }
+        } catch (OutOfMemoryError | InternalError e) {
+            // The rest are still due at the next tick.
         }
     }
 }

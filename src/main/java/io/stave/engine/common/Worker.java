@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  * A serial executor that runs tasks in submission order, and a recurring duty after them. While it has work, it holds a
  * thread of the {@link Scheduler}, with the worker's name and the context class loader of the worker's creator. If no
  * thread can be created, the timer retries. An exception stops the store, and interrupts are ignored (I13).
+ *
+ * <p>Waking it, and its loop between two tasks, work on a full heap (I22).
  */
 public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
 
@@ -114,6 +116,13 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
         if (!submit(task)) {
             runHere(true);
         }
+    }
+
+    /** Like {@link #executeOrRun}, and waits for the task. Its failure is thrown here, and does not stop the store. */
+    public void call(Runnable task) {
+        Call call = new Call(task);
+        executeOrRun(call);
+        call.await();
     }
 
     /** Like {@link #execute}, and returns whether the worker has a thread. The task is queued either way. */

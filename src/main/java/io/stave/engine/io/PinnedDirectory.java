@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +27,8 @@ final class PinnedDirectory implements Closeable {
     private static final Path DESCRIPTORS = Path.of("/proc/self/fd");
     private static final Path POSITIONS = Path.of("/proc/self/fdinfo");
 
+    private static final long CLOSE_POLL_NANOS = 100_000;
+
     /** An operation on a resolved path. */
     interface PathOperation<T> {
         T with(Path reached) throws IOException;
@@ -36,11 +38,16 @@ final class PinnedDirectory implements Closeable {
     private final @Nullable Object key;
     private final @Nullable FileChannel channel;
 
-    /** Keeps the descriptor open while a path is in use, since another directory could otherwise reuse its number. */
-    private final ReentrantReadWriteLock uses = new ReentrantReadWriteLock();
+    /**
+     * The running operations. They keep the descriptor open, since another directory could otherwise reuse its number.
+     * Not a read lock, which stays held if the heap runs out while it is taken (I22).
+     */
+    private final AtomicInteger uses = new AtomicInteger();
 
-    /** The directory's /proc/self/fd path, or null if unavailable or closed. Guarded by the lock. */
-    private @Nullable Path descriptor;
+    /** The directory's /proc/self/fd path, or null if unavailable or closed. */
+    private volatile @Nullable Path descriptor;
+
+    private volatile boolean closing;
 
     private PinnedDirectory(Path path, @Nullable Object key, @Nullable FileChannel channel, @Nullable Path descriptor) {
         this.path = path;
@@ -113,13 +120,15 @@ final class PinnedDirectory implements Closeable {
 
     /** Runs an operation on the named file. Errors report the user-visible path. */
     <T> T use(String name, PathOperation<T> use) throws IOException {
-        uses.readLock().lock();
+        int counted = closing ? 0 : 1; // so that later operations cannot starve the close
+        uses.addAndGet(counted);
         try {
-            return use.with((descriptor == null ? path : descriptor).resolve(name));
+            Path pinned = descriptor;
+            return use.with((pinned == null ? path : pinned).resolve(name));
         } catch (IOException e) {
             throw FileErrors.named(name.isEmpty() ? path : path.resolve(name), e);
         } finally {
-            uses.readLock().unlock();
+            uses.addAndGet(-counted);
         }
     }
 
@@ -131,26 +140,21 @@ final class PinnedDirectory implements Closeable {
 
     /** Throws if the path now leads to another directory. Must be called before any modification by name. */
     void check() throws IOException {
-        uses.readLock().lock();
-        try {
-            if (descriptor == null && key != null && !key.equals(ProcessLock.fileKey(path))) {
-                throw new LockLostException(path, "the directory was moved, and its path no longer refers to it");
-            }
-        } finally {
-            uses.readLock().unlock();
+
+        if (descriptor == null && key != null && !key.equals(ProcessLock.fileKey(path))) {
+            throw new LockLostException(path, "the directory was moved, and its path no longer refers to it");
         }
     }
 
     @Override
     public void close() throws IOException {
-        uses.writeLock().lock();
-        try {
-            descriptor = null;
-            if (channel != null) {
-                channel.close();
-            }
-        } finally {
-            uses.writeLock().unlock();
+        descriptor = null;
+        closing = true;
+        while (uses.get() > 0) {
+            Interrupts.sleepThrough(CLOSE_POLL_NANOS);
+        }
+        if (channel != null) {
+            channel.close();
         }
     }
 }

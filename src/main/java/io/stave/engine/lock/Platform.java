@@ -18,6 +18,8 @@ public final class Platform {
 
     private static final long ORIGIN = System.nanoTime();
 
+    private static final long POLL_NANOS = 1_000_000;
+
     private Platform() {}
 
     /** Monotonic, non-negative nanoseconds. */
@@ -36,10 +38,16 @@ public final class Platform {
     public static void park(@Nullable Object blocker, long nanos) {
         if (Thread.currentThread() instanceof ControlledThread controlled) {
             controlled.park(nanos);
-        } else if (nanos == Long.MAX_VALUE) {
-            LockSupport.park(blocker);
-        } else {
-            LockSupport.parkNanos(blocker, nanos);
+            return;
+        }
+        try {
+            if (nanos == Long.MAX_VALUE) {
+                LockSupport.park(blocker);
+            } else {
+                LockSupport.parkNanos(blocker, nanos);
+            }
+        } catch (OutOfMemoryError e) {
+            // A virtual thread allocates to park. Callers expect early returns.
         }
     }
 
@@ -47,7 +55,11 @@ public final class Platform {
         if (thread instanceof ControlledThread controlled) {
             controlled.unpark();
         } else {
-            LockSupport.unpark(thread);
+            try {
+                LockSupport.unpark(thread);
+            } catch (OutOfMemoryError e) {
+                // The JDK has failed to schedule a virtual thread. The caller may have others to wake.
+            }
         }
     }
 
@@ -61,12 +73,19 @@ public final class Platform {
         }
     }
 
-    /** Like {@link CompletableFuture#join}. */
+    /** Like {@link CompletableFuture#join}, but also waits on a full heap. */
     public static <T> T join(CompletableFuture<T> future) {
         if (Thread.currentThread() instanceof ControlledThread controlled) {
             controlled.awaitDone(future);
         }
-        return future.join();
+        try {
+            return future.join();
+        } catch (OutOfMemoryError | InternalError e) {
+            while (!future.isDone()) {
+                Interrupts.sleepThrough(POLL_NANOS);
+            }
+            return future.join();
+        }
     }
 
     static void beforeLock(Mutex mutex) {

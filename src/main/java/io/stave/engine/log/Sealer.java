@@ -2,12 +2,12 @@ package io.stave.engine.log;
 
 import io.stave.StaveException;
 import io.stave.engine.common.BackgroundErrorHandler;
+import io.stave.engine.common.Futures;
 import io.stave.engine.common.RecoverableErrors.Work;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.common.Worker;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.io.ForceFailedException;
-import io.stave.engine.lock.Platform;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.ObsoleteFiles;
@@ -18,6 +18,7 @@ import io.stave.engine.storage.Storage;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -64,7 +65,7 @@ public final class Sealer {
      */
     CompletableFuture<?> seal(List<SegmentAppender> inOrder, Consumer<SegmentAppender> sealed) {
 
-        CompletableFuture<?> ended = new CompletableFuture<>();
+        CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
         boolean running = worker.submit(() -> {
             try {
                 for (SegmentAppender appender : inOrder) {
@@ -73,12 +74,12 @@ public final class Sealer {
                     }
                 }
             } finally {
-                ended.complete(null);
+                Futures.complete(ended, null);
             }
         });
         if (!running) {
             errorHandler.recoverable().failed(Work.SEALS, new OutOfMemoryError("unable to create a thread"));
-            ended.complete(null);
+            Futures.complete(ended, null);
         }
         return ended;
     }
@@ -98,7 +99,7 @@ public final class Sealer {
         Runnable rebuild = () -> {
             while (hints.rebuildNextMissing() == 0) {}
         };
-        Platform.join(CompletableFuture.runAsync(rebuild, worker::executeOrRun));
+        worker.call(rebuild);
     }
 
     /** Stops rebuilding missing hints. */
@@ -109,9 +110,9 @@ public final class Sealer {
     /** Waits until all submitted segments are sealed or one has failed. Returns the failure, or null. */
     @Nullable
     public StaveException await() {
-        CompletableFuture<@Nullable StaveException> reached = new CompletableFuture<>();
-        worker.executeOrRun(() -> reached.complete(failure));
-        return Platform.join(reached);
+        AtomicReference<@Nullable StaveException> found = new AtomicReference<>();
+        worker.call(() -> found.set(failure));
+        return found.get();
     }
 
     /** Seals the remaining segments. */

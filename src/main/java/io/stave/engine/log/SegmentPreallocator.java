@@ -3,6 +3,7 @@ package io.stave.engine.log;
 import io.stave.StaveException;
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.Failures;
+import io.stave.engine.common.Futures;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.common.Worker;
 import io.stave.engine.format.segment.SegmentHeader;
@@ -142,7 +143,7 @@ final class SegmentPreallocator {
                 appender = tryCreate(predecessor, baseSequence, capacity);
             }
         } finally {
-            created.complete(appender);
+            Futures.complete(created, appender);
         }
     }
 

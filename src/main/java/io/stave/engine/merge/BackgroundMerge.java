@@ -13,7 +13,6 @@ import io.stave.engine.common.Worker;
 import io.stave.engine.disk.DiskSpace.MergeRoom;
 import io.stave.engine.disk.MergeController;
 import io.stave.engine.disk.MergeController.Priority;
-import io.stave.engine.lock.Platform;
 import io.stave.engine.storage.Storage;
 import java.io.IOException;
 import java.time.Duration;
@@ -24,7 +23,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
@@ -223,7 +221,7 @@ public final class BackgroundMerge {
         Runnable passes = () -> {
             while (!done.getAsBoolean() && work() == 0) {}
         };
-        Platform.join(CompletableFuture.runAsync(passes, worker::executeOrRun));
+        worker.call(passes);
     }
 
     /** Records that {@code bytes} have become garbage. Write leader only. */

@@ -4,7 +4,6 @@ import io.stave.engine.common.NanoClock;
 import io.stave.engine.common.Worker;
 import io.stave.engine.disk.DeletionTimes;
 import io.stave.engine.format.hint.HintFile;
-import io.stave.engine.lock.Platform;
 import io.stave.engine.segments.ObsoleteFiles;
 import io.stave.engine.segments.PinnedFiles;
 import io.stave.engine.segments.Reclaimer;
@@ -12,7 +11,6 @@ import io.stave.engine.segments.Segment;
 import io.stave.engine.storage.Storage;
 import java.util.List;
 import java.util.Queue;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -147,7 +145,7 @@ public final class InputDeleter {
     void await() {
         awaitReaders();
         if (!closed) {
-            Platform.join(CompletableFuture.runAsync(this::deleteQueued, worker::executeOrRun));
+            worker.call(this::deleteQueued);
         }
     }
 

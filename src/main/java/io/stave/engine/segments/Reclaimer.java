@@ -2,6 +2,7 @@ package io.stave.engine.segments;
 
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.EngineSettings;
+import io.stave.engine.common.Futures;
 import io.stave.engine.common.Worker;
 import io.stave.engine.lock.Platform;
 import java.util.concurrent.CompletableFuture;
@@ -53,16 +54,16 @@ public final class Reclaimer {
     /** Like {@link #await()}, but returns as soon as {@code enough} holds. */
     public void await(BooleanSupplier enough) {
         for (int i = 0; i < MAX_AWAIT_POLLS && !enough.getAsBoolean(); i++) {
-            CompletableFuture<Integer> waiting = new CompletableFuture<>();
+            CompletableFuture<Boolean> drained = new CompletableFuture<>();
             worker.executeOrRun(() -> {
                 int left = 0;
                 try {
                     left = epoch.reclaim();
                 } finally {
-                    waiting.complete(left); // even after an exception, or the caller would hang
+                    Futures.complete(drained, left == 0); // even after an exception, or the caller would hang
                 }
             });
-            if (Platform.join(waiting) == 0) {
+            if (Platform.join(drained)) {
                 return;
             }
             Platform.park(null, RETRY_NANOS);

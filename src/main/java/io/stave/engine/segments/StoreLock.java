@@ -58,6 +58,8 @@ public final class StoreLock implements Closeable {
     private final StoreDirectory directory;
     private final Closeable lock;
 
+    private boolean released;
+
     /** {@code OWNER}, kept open while the store is; null if there was no space for it. */
     private @Nullable WritableFile owner;
 
@@ -227,7 +229,8 @@ public final class StoreLock implements Closeable {
     /** Releases the lock. */
     @Override
     public void close() throws IOException {
-        try (lock;
+        Closeable unlock = this::unlock;
+        try (unlock;
                 WritableFile mine = owner) {
             try {
                 directory.delete(OWNER);
@@ -239,5 +242,20 @@ public final class StoreLock implements Closeable {
                 new StoreLog(directory.path()).debug("did not delete " + OWNER, e);
             }
         }
+    }
+
+    private void unlock() throws IOException {
+        released = true;
+        try {
+            lock.close();
+        } catch (Error e) {
+            released = false;
+            throw e;
+        }
+    }
+
+    /** False after a close only if an {@code Error} has prevented the release. The close may then be repeated. */
+    public boolean isReleased() {
+        return released;
     }
 }

@@ -36,8 +36,10 @@ import io.stave.engine.segments.Reclaimer;
 import io.stave.engine.segments.StoreFiles;
 import io.stave.engine.segments.StoreLock;
 import io.stave.engine.segments.Truncations;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
+import java.util.Objects;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -83,6 +85,7 @@ public final class Storage {
     private final KeydirHandle keydirHandle;
     private final ZstdLibrary.Lender zstdLender;
     private @Nullable StoreLock lock;
+    private boolean freed;
     private volatile Runnable diskFull = () -> {};
 
     /**
@@ -210,11 +213,15 @@ public final class Storage {
 
     /**
      * Frees memory if all readers have left. Closes the files, and releases the lock and the directory even on failure.
+     * If an {@code Error} keeps the lock from being released, another call retries only that.
      */
     public void close(boolean readersLeft, Runnable closeLog) throws IOException {
-        StoreLock held = lock;
-        try (directory;
-                held) {
+        Closeable unlock = this::unlock;
+        try (unlock) {
+            if (freed) {
+                return;
+            }
+            freed = true;
             segments.all().forEach(segment -> segment.hint().close());
             if (readersLeft) {
                 segments.all().forEach(segment -> segment.mapping().release());
@@ -227,5 +234,19 @@ public final class Storage {
             ZstdLibrary.removeLender(zstdLender);
             space.close();
         }
+    }
+
+    private void unlock() throws IOException {
+        try {
+            Objects.requireNonNull(lock).close();
+        } finally {
+            if (isUnlocked()) {
+                directory.close();
+            }
+        }
+    }
+
+    public boolean isUnlocked() {
+        return lock == null || lock.isReleased();
     }
 }

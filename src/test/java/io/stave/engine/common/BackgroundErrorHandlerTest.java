@@ -1,5 +1,6 @@
 package io.stave.engine.common;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -12,6 +13,7 @@ import io.stave.engine.io.ForceFailedException;
 import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.support.QuietLog;
 import java.io.IOException;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -21,6 +23,21 @@ class BackgroundErrorHandlerTest {
     private final BackgroundErrorHandler health = new BackgroundErrorHandler();
     private final IOException first = new IOException("the first");
     private final IOException second = new IOException("the second");
+
+    @Test
+    void announcementIsRepeatedUntilThereIsMemoryForIt() {
+        AtomicInteger attempts = new AtomicInteger();
+        BackgroundErrorHandler starved = new BackgroundErrorHandler(failure -> {
+            if (attempts.incrementAndGet() < 3) {
+                throw new OutOfMemoryError("for this test");
+            }
+        });
+        starved.fail(new IllegalStateException());
+        for (int tick = 0; tick < 5; tick++) {
+            starved.retryAnnouncement();
+        }
+        assertEquals(3, attempts.get());
+    }
 
     @Test
     void errorHandlerInitiallyReportsNoFailure() {
