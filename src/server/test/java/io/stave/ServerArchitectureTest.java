@@ -5,6 +5,7 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyO
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameStartingWith;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
@@ -13,6 +14,7 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import io.stave.engine.backup.RecordChecks;
 import io.stave.server.Main;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -31,11 +33,12 @@ class ServerArchitectureTest {
     }
 
     @Test
-    void serverUsesOnlyTheFileAccessAndTheSpiOfTheEngine() {
+    void serverUsesOnlyTheFileAccessTheRecordChecksAndTheSpiOfTheEngine() {
         forbid(
                 alwaysTrue(),
                 resideInAPackage("io.stave.engine..")
-                        .and(resideOutsideOfPackages("io.stave.engine.io..", "io.stave.engine.spi")));
+                        .and(resideOutsideOfPackages("io.stave.engine.io..", "io.stave.engine.spi"))
+                        .and(DescribedPredicate.not(nameStartingWith(RecordChecks.class.getName()))));
     }
 
     @Test

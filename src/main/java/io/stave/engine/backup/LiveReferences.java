@@ -39,7 +39,7 @@ final class LiveReferences {
     private final Map<ByteBuffer, Newest> byKey = new HashMap<>();
     private final Drops drops;
 
-    private LiveReferences(Drops drops) {
+    LiveReferences(Drops drops) {
         this.drops = drops;
     }
 
@@ -67,7 +67,7 @@ final class LiveReferences {
     }
 
     /** First pass. */
-    private void collect(RecordCursor record) {
+    void collect(RecordCursor record) {
         if (record.kind() == RecordKind.BLOB) {
             BlobReference blob = BlobReference.decode(record.value(), "a record", record.offset());
             Newest found = new Newest(record.sequence(), record.expiry(), blob);
@@ -76,7 +76,7 @@ final class LiveReferences {
     }
 
     /** Second pass. */
-    private void removeSuperseded(RecordCursor record) {
+    void removeSuperseded(RecordCursor record) {
         ByteBuffer key = ByteBuffer.wrap(record.key());
         Newest noted = byKey.get(key);
         if (noted != null && record.sequence() > noted.sequence) {

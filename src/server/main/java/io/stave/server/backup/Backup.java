@@ -78,6 +78,26 @@ public record Backup(
         return files.stream().filter(file -> directories.stream().anyMatch(file.path()::startsWith));
     }
 
+    /** Whether the records of every store were checked during the upload. Releases up to 0.9 checked none. */
+    boolean isChecked() {
+        return files.stream()
+                        .filter(file -> file.isManifest() && file.checked())
+                        .count()
+                == StoredFile.stores(files).size();
+    }
+
+    /** The mark of each store's last lossy repair, or 0, by directory. */
+    Map<String, Long> losses() {
+        Map<String, Long> losses = new HashMap<>();
+        files.stream().filter(StoredFile::isManifest).forEach(file -> losses.put(file.directory(), file.lastLoss()));
+        return losses;
+    }
+
+    /** {@return whether a repair had lost records of this data at any time before the backup} */
+    public boolean followsLossyRepair() {
+        return files.stream().anyMatch(file -> file.lastLoss() != 0);
+    }
+
     /** Whether the retention period has passed at this age. */
     boolean isExpired(Duration age) {
         return !keep.isZero() && age.compareTo(keep) > 0;
@@ -135,6 +155,12 @@ public record Backup(
                 json.writeNumberField("length", file.length());
                 json.writeStringField("sha256", file.sha256());
                 json.writeStringField("stamp", file.stamp());
+                if (file.checked()) {
+                    json.writeBooleanField("checked", true);
+                }
+                if (file.lastLoss() != 0) {
+                    json.writeNumberField("last_loss", file.lastLoss());
+                }
                 json.writeEndObject();
             }
             json.writeEndArray();
@@ -255,7 +281,13 @@ public record Backup(
                     || List.of(path.split("/")).contains("..")) {
                 throw new IOException("'" + path + "' is outside the server's directory");
             }
-            return new StoredFile(path, number(fields, "length"), text(fields, "sha256"), text(fields, "stamp"));
+            return new StoredFile(
+                    path,
+                    number(fields, "length"),
+                    text(fields, "sha256"),
+                    text(fields, "stamp"),
+                    Boolean.parseBoolean(text(fields, "checked")),
+                    number(fields, "last_loss"));
         }
     }
 }

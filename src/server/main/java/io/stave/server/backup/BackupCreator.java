@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -19,7 +20,8 @@ import java.util.stream.Stream;
  * Creates a backup: takes a checkpoint, uploads the files that the target lacks, and then writes the manifest.
  *
  * <p>Another caller may take a checkpoint in the meantime, which replaces the directory. The backup then restarts and
- * reuses what it has already uploaded.
+ * reuses what it has already uploaded. It also restarts after it has reported a damaged file to the store, which may be
+ * able to do without that file.
  */
 public final class BackupCreator {
 
@@ -54,6 +56,7 @@ public final class BackupCreator {
     public static Result run(
             Repository repository, Checkpoint.Source source, Duration keep, ProgressCallback progress) {
         BackupTransfer transfer = new BackupTransfer(repository);
+        Set<String> reported = new HashSet<>();
         for (int attempt = 1; attempt <= ATTEMPTS; attempt++) {
             Instant time = Instant.now();
             Checkpoint checkpoint = source.take();
@@ -61,8 +64,19 @@ public final class BackupCreator {
                     time, checkpoint.server(), checkpoint.node(), release(), checkpoint.version(), keep, List.of());
             try {
                 Map<StoredFile, Path> files = list(checkpoint);
-                transfer.store(backup, files, progress);
-                Result result = files.keySet().equals(list(checkpoint).keySet()) ? transfer.complete() : null;
+                BackupTransfer.Damage damage = transfer.store(backup, files, progress);
+                if (!files.keySet().equals(list(checkpoint).keySet())) {
+                    continue;
+                }
+                List<String> news = damage.paths().stream()
+                        .filter(path -> !reported.contains(path))
+                        .toList();
+                news.forEach(path -> source.recheck(path.substring(STORE.length())));
+                reported.addAll(news);
+                if (!damage.problem().isEmpty() && (news.isEmpty() || attempt == ATTEMPTS)) {
+                    throw damaged(damage, checkpoint);
+                }
+                Result result = damage.problem().isEmpty() ? transfer.complete() : null;
                 if (result != null) {
                     return result;
                 }
@@ -77,6 +91,13 @@ public final class BackupCreator {
                 Reason.NO_CHECKPOINT,
                 "the checkpoint of the server was replaced " + ATTEMPTS
                         + " times during the upload: take checkpoints less often");
+    }
+
+    private static BackupException damaged(BackupTransfer.Damage damage, Checkpoint checkpoint) {
+        return new BackupException(
+                Reason.DAMAGED,
+                damage.refusal() + ". If the store is intact, only its checkpoint is damaged: rename "
+                        + checkpoint.directory());
     }
 
     /** The running release, or empty if unknown. */
@@ -97,11 +118,14 @@ public final class BackupCreator {
         return Files.exists(tokens) ? Map.of(StoredFile.of(TOKENS, tokens), tokens) : Map.of();
     }
 
-    /** Lists the files of a store that is not being written, with {@code directory} as their path prefix. */
+    /**
+     * Lists the files of a store that is not being written, with {@code directory} as their path prefix.
+     * Subdirectories, such as the checkpoint from before a repair, are not part of the store.
+     */
     static Map<StoredFile, Path> list(String directory, Path store) throws IOException {
         Map<StoredFile, Path> files = new HashMap<>();
         List<Path> all;
-        try (Stream<Path> found = Files.walk(store)) {
+        try (Stream<Path> found = Files.list(store)) {
             all = found.filter(file -> Files.isRegularFile(file) && !DesktopFiles.matches(file))
                     .toList();
         } catch (UncheckedIOException e) {
@@ -110,8 +134,7 @@ public final class BackupCreator {
         for (Path file : all) {
             String name = file.getFileName().toString();
             if (!EXCLUDED_FILES.contains(name) && !name.endsWith(".tmp") && !name.startsWith(IMAGE_PREFIX)) {
-                String path = store.relativize(file).toString().replace('\\', '/');
-                files.put(StoredFile.of(directory + path, file), file);
+                files.put(StoredFile.of(directory + name, file), file);
             }
         }
         return files;

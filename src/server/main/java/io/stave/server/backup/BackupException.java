@@ -17,7 +17,7 @@ public final class BackupException extends RuntimeException {
         FULL,
         /** The target or directory holds unrelated data. */
         FOREIGN,
-        /** The target returns different data than was stored. */
+        /** The target returns different data than was stored, or records are damaged. */
         DAMAGED,
         /** The server cannot provide a checkpoint. */
         NO_CHECKPOINT

@@ -5,15 +5,11 @@ import io.stave.server.backup.BackupTarget.Item;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Stream;
 
 /**
  * Deletes expired backups and unreferenced files. {@link Repository} explains why this is safe.
@@ -25,14 +21,11 @@ final class BackupGarbageCollector {
 
     private static final Logger LOG = System.getLogger("io.stave");
 
-    /** A manifest without its file list. Thousands of full manifests would not fit in memory. */
-    private record Found(Backup withoutFiles, boolean whole) {}
-
     private final Repository repository;
     private final BackupTarget target;
     private final boolean full;
     private final Set<String> needed = ConcurrentHashMap.newKeySet();
-    private final Map<String, Found> backups = new ConcurrentHashMap<>();
+    private final Set<String> backups = ConcurrentHashMap.newKeySet();
 
     /** {@code full} means that the target accepts no writes and space is needed immediately. */
     BackupGarbageCollector(Repository repository, BackupTarget target, boolean full) {
@@ -49,12 +42,17 @@ final class BackupGarbageCollector {
         Map<String, Duration> all = repository.backups();
         List<String> live = Repository.live(all);
         List<String> marked = recentlyDeleted(all);
-        Set<String> damaged = read(live, there);
-        Set<String> unused = read(marked, there);
-        if (expire(all, live, marked)) {
-            needed.retainAll(begun);
-            Set<String> unusedToo = repository.readEach(backups.keySet(), (id, backup) -> need(backup));
+        Retention retention = new Retention(all, there);
+        Set<String> damaged = read(live, retention);
+        Set<String> unused = read(marked, retention);
+        if (full) {
+            retention.verifyReplacements(repository); // there is no room for a checked backup to replace them
         }
+        if (expire(retention)) {
+            needed.retainAll(begun);
+            Set<String> unusedToo = repository.readEach(backups, (id, backup) -> need(backup));
+        }
+        deleteOrphanedMarkers(all);
         if (!damaged.isEmpty()) {
             LOG.log(
                     Level.WARNING,
@@ -66,14 +64,21 @@ final class BackupGarbageCollector {
     }
 
     /** Reads manifests and returns the ids of the corrupt ones. */
-    private Set<String> read(List<String> ids, Map<String, List<Item>> there) {
+    private Set<String> read(List<String> ids, Retention retention) {
         return repository.readEach(ids, (id, backup) -> {
             need(backup);
-            boolean whole = backup.files().stream()
-                    .allMatch(file -> there.getOrDefault(file.sha256(), List.of()).stream()
-                            .anyMatch(item -> item.length() == file.length()));
-            backups.put(id, new Found(backup.with(List.of()), whole));
+            backups.add(id);
+            retention.add(id, backup);
         });
+    }
+
+    private void deleteOrphanedMarkers(Map<String, Duration> all) {
+        for (String name : all.keySet()) {
+            if (name.endsWith(Repository.VERIFIED)
+                    && !all.containsKey(name.replace(Repository.VERIFIED, Repository.DOCUMENT))) {
+                target.delete(Repository.BACKUPS + name);
+            }
+        }
     }
 
     private void deleteFiles(List<Item> files) {
@@ -124,33 +129,21 @@ final class BackupGarbageCollector {
     }
 
     /**
-     * Deletes expired backups, but keeps each server's newest intact one at any age, since it may be all that is left.
-     * On a full target, backups that expired over a day ago are removed immediately, since no new backup relies on
-     * them.
+     * Deletes expired backups. On a full target, backups that expired over a day ago are removed immediately, since no
+     * new backup relies on them.
      *
      * @return whether any were removed, so that their files may now be unreferenced
      */
-    private boolean expire(Map<String, Duration> all, List<String> live, List<String> marked) {
-        Map<String, Duration> newer = new HashMap<>();
+    private boolean expire(Retention retention) {
         boolean gone = false;
-        for (String id : Stream.concat(live.stream(), marked.stream())
-                .filter(backups::containsKey)
-                .sorted(Comparator.reverseOrder())
-                .toList()) {
-            Found found = Objects.requireNonNull(backups.get(id));
-            Duration age = all.getOrDefault(id + Repository.DOCUMENT, Duration.ZERO);
-            Duration replaced = newer.get(Backup.server(id));
-            boolean isMarked = all.containsKey(id + Repository.DELETED);
-            if (replaced != null && found.withoutFiles.isExpired(age)) {
-                if (full && isOld(replaced) && isOld(age.minus(found.withoutFiles.keep()))) {
-                    remove(id, isMarked);
-                    backups.remove(id);
-                    gone = true;
-                } else if (!isMarked) {
-                    mark(id);
-                }
-            } else if (found.whole && !isMarked) {
-                newer.put(Backup.server(id), age);
+        for (Retention.Expired backup : retention.expired()) {
+            boolean isMarked = retention.isDeleted(backup.id());
+            if (full && isOld(backup.replaced()) && isOld(backup.overdue())) {
+                remove(backup.id(), isMarked);
+                backups.remove(backup.id());
+                gone = true;
+            } else if (!isMarked) {
+                mark(backup.id());
             }
         }
         return gone;

@@ -1,6 +1,10 @@
 package io.stave.server.backup;
 
+import io.stave.CorruptionException;
+import io.stave.engine.backup.RecordChecks.Check;
 import io.stave.engine.io.DurableFiles;
+import io.stave.engine.io.ReadOnlyDirectory;
+import io.stave.engine.io.ReadableFile;
 import io.stave.server.backup.BackupException.Reason;
 import io.stave.server.backup.BackupTarget.Item;
 import io.stave.server.replica.ShardMerger;
@@ -40,6 +44,9 @@ public final class BackupRestorer {
     /** The file that identifies the backup and lists the shards already merged into the store. */
     private static final String MERGED_SHARDS = "united";
 
+    /** Begins a line of that file that describes a shard's damage, so that a resumed restore reports it too. */
+    private static final String DAMAGE = "damage: ";
+
     private BackupRestorer() {}
 
     /** {@return whether a restore into this directory has started but not finished} */
@@ -51,10 +58,12 @@ public final class BackupRestorer {
      * Restores a backup.
      *
      * @param data created if missing; must not contain a server's data
+     * @return the damage that the files already had when they were uploaded, or an empty string. It does not prevent
+     *     the restore, since a repair can salvage the other records
      * @throws BackupException if it contains data, or the backup is corrupt
      * @throws IOException if the directory cannot be written
      */
-    public static void run(Repository repository, Backup backup, Path data, ProgressCallback progress)
+    public static String run(Repository repository, Backup backup, Path data, ProgressCallback progress)
             throws IOException {
         if (Files.exists(data.resolve(STORE)) || Files.exists(data.resolve("cluster"))) {
             throw new BackupException(
@@ -62,6 +71,7 @@ public final class BackupRestorer {
                     data + " already contains a server's data; move it away, or restore into another directory");
         }
         Path next = PrivateDirectory.create(data.resolve(RESTORING));
+        String damage;
         try (FileChannel lock =
                         FileChannel.open(next.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
                 var held = lock.tryLock()) {
@@ -73,8 +83,9 @@ public final class BackupRestorer {
                 wanted.add(next.resolve(LOCK));
                 deleteAllExcept(next, wanted);
                 download(repository, backup.files(), next, new ProgressTracker(progress, backup.bytes()));
+                damage = check(backup, backup.files(), next);
             } else {
-                mergeShards(repository, backup, next, progress);
+                damage = mergeShards(repository, backup, next, progress);
             }
             chownToServer(next, data);
             Path tokens = next.resolve(TOKENS);
@@ -86,6 +97,27 @@ public final class BackupRestorer {
         }
         deleteAllExcept(next, Set.of());
         Files.delete(next);
+        return damage;
+    }
+
+    /** Describes the damage in downloaded files. For a checked backup, their SHA-256 has proved that there is none. */
+    private static String check(Backup backup, List<StoredFile> files, Path next) throws IOException {
+        if (backup.isChecked()) {
+            return "";
+        }
+        try {
+            return BackupCheck.run(files, (file, check) -> check(next.resolve(file.directory()), check))
+                    .describe();
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
+        }
+    }
+
+    private static CheckResult check(Path store, Check check) throws IOException {
+        try (ReadOnlyDirectory directory = ReadOnlyDirectory.open(store);
+                ReadableFile file = directory.open(check.name())) {
+            return CheckResult.of(check, file);
+        }
     }
 
     /**
@@ -130,8 +162,8 @@ public final class BackupRestorer {
         }
     }
 
-    /** Downloads a cluster's shards one at a time and merges each into the store. */
-    private static void mergeShards(Repository repository, Backup backup, Path next, ProgressCallback progress)
+    /** Downloads a cluster's shards one at a time and merges each into the store. Describes their damage. */
+    private static String mergeShards(Repository repository, Backup backup, Path next, ProgressCallback progress)
             throws IOException {
         Path united = next.resolve(MERGED_SHARDS);
         List<String> done = new ArrayList<>(Files.exists(united) ? Files.readAllLines(united) : List.of());
@@ -156,8 +188,25 @@ public final class BackupRestorer {
                 Path directory = PrivateDirectory.create(next.resolve(shard.directory()));
                 deleteAllExcept(directory, paths(next, files));
                 download(repository, files, next, steps);
-                ShardMerger.add(
-                        directory, shard.isHome(), next.resolve(STORE), added -> steps.within(Math.min(added, bytes)));
+                String damage = check(backup, files, next);
+                try {
+                    ShardMerger.add(
+                            directory,
+                            shard.isHome(),
+                            next.resolve(STORE),
+                            added -> steps.within(Math.min(added, bytes)));
+                } catch (CorruptionException e) {
+                    throw damage.isEmpty()
+                            ? e
+                            : new BackupException(
+                                    Reason.DAMAGED,
+                                    "the backup cannot be restored because " + damage
+                                            + "; 'stave backup verify' shows which backups are intact",
+                                    e);
+                }
+                if (!damage.isEmpty()) {
+                    done.add(DAMAGE + damage);
+                }
                 steps.add(bytes);
                 done.add(shard.directory());
                 note(done, next);
@@ -165,6 +214,10 @@ public final class BackupRestorer {
             }
         }
         download(repository, others, next, steps);
+        return done.stream()
+                .filter(line -> line.startsWith(DAMAGE))
+                .map(line -> line.substring(DAMAGE.length()))
+                .collect(Collectors.joining("; "));
     }
 
     private static void note(List<String> united, Path next) {

@@ -151,6 +151,7 @@ public final class BackupScheduler implements AutoCloseable {
                     Level.INFO,
                     "backup " + result.id() + " is complete in " + repository + "; " + result.files() + " files with "
                             + result.bytes() + " bytes were new");
+            Retention.notice(repository, result).ifPresent(notice -> LOG.log(Level.WARNING, notice));
             return plan.every().minus(Duration.between(result.backup().time(), Instant.now()));
         }
     }

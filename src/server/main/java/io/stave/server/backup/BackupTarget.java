@@ -32,9 +32,10 @@ interface BackupTarget extends AutoCloseable {
     /**
      * Stores a file of any length.
      *
+     * @return the CRC32C of the stored bytes
      * @throws java.nio.file.NoSuchFileException if the source file no longer exists
      */
-    void put(String name, Path file) throws IOException;
+    long put(String name, Path file) throws IOException;
 
     /**
      * Opens a file for reading at an offset.

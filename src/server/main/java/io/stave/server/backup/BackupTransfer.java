@@ -1,8 +1,11 @@
 package io.stave.server.backup;
 
+import io.stave.engine.backup.RecordChecks;
+import io.stave.engine.backup.RecordChecks.Check;
 import io.stave.server.backup.BackupTarget.Item;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -14,15 +17,17 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file transfer of one running backup. It uploads the files that the target lacks, and protects every file that the
- * backup needs from garbage collection until the backup is complete.
+ * The file transfer of one running backup. It checks and uploads the files that the target lacks, and protects every
+ * file that the backup needs from garbage collection until the backup is complete.
  */
 final class BackupTransfer {
 
@@ -34,6 +39,10 @@ final class BackupTransfer {
     private final String run = String.format("%016x", new SecureRandom().nextLong());
     private final Map<String, Long> uploaded = new ConcurrentHashMap<>();
     private final Map<String, StoredFile> stored = new ConcurrentSkipListMap<>();
+
+    /** The copies in the target that stand in for damaged files, by path. */
+    private final Map<String, IntactCopies.Copy> substitutes = new ConcurrentHashMap<>();
+
     private long announced = System.nanoTime();
     private boolean isAnnounced;
     private volatile Backup backup = new Backup(Instant.EPOCH, "", "", "", 0, Duration.ZERO, List.of());
@@ -49,52 +58,118 @@ final class BackupTransfer {
     }
 
     /**
-     * Uploads those files that the target lacks.
+     * The damage that was found in the source.
+     *
+     * @param paths the damaged or missing files
+     * @param problem describes those of which the target has no intact copy. Unless it is empty, the backup must fail
+     */
+    record Damage(Set<String> paths, String problem) {
+
+        /** The message with which it fails. */
+        String refusal() {
+            return "on the server's disk, " + problem + ", and no backup has an intact copy. No backup was created."
+                    + " Run 'stave verify' on the server's store, and follow its advice";
+        }
+    }
+
+    /**
+     * Checks and uploads those files that the target lacks.
      *
      * @param next the manifest, without its files
      */
-    void store(Backup next, Map<StoredFile, Path> files, ProgressCallback progress) throws IOException {
+    Damage store(Backup next, Map<StoredFile, Path> files, ProgressCallback progress) throws IOException {
         backup = next;
         known = new ReusableFiles(next.node());
         stored.clear();
+        substitutes.clear();
         long total = files.keySet().stream().mapToLong(StoredFile::length).sum();
         AtomicLong done = new AtomicLong();
+        Set<StoredFile> counted = ConcurrentHashMap.newKeySet();
+        BackupCheck checked;
         try {
-            ParallelTransfers.each(files.entrySet(), file -> {
-                stored.put(file.getKey().path(), store(file.getKey(), file.getValue()));
-                progress.at(done.addAndGet(file.getKey().length()), total);
+            checked = BackupCheck.run(files.keySet(), (file, check) -> {
+                CheckResult result = store(file, Objects.requireNonNull(files.get(file)), check);
+                progress.at(done.addAndGet(counted.add(file) ? file.length() : 0), total);
                 refreshPins();
+                return result;
             });
         } catch (UncheckedIOException e) {
             throw e.getCause();
         }
+        if (checked.failed().isEmpty()) {
+            checked.losses()
+                    .forEach((store, loss) -> stored.computeIfPresent(
+                            store + RecordChecks.MANIFEST, (path, file) -> file.asChecked(loss)));
+        }
+        Set<String> damaged = new TreeSet<>(substitutes.keySet());
+        damaged.addAll(checked.failed());
+        return new Damage(damaged, checked.describe());
     }
 
-    private StoredFile store(StoredFile file, Path path) throws IOException {
+    private CheckResult store(StoredFile file, Path path, Check check) throws IOException {
+        IntactCopies.Copy substitute = substitutes.get(file.path());
+        if (substitute != null) {
+            return repository.check(substitute.items(), check);
+        }
         StoredFile same = known.same(file);
-        if (same != null && known.has(same.sha256(), file.length())) {
-            return same;
+        if (same != null && maySkip(same, check) && known.has(same.sha256(), file.length())) {
+            stored.put(file.path(), same);
+            return CheckResult.INTACT;
         }
         if (file.length() <= SMALL_FILE_BYTES) {
             // Read it only once, because a small file may be replaced at any time.
-            byte[] content = Files.readAllBytes(path);
-            StoredFile read = new StoredFile(file.path(), content.length, Checksums.of(content), file.stamp());
-            if (isMissing(read)) {
-                repository.store(read.sha256(), run, content);
-                uploaded.put(read.sha256(), read.length());
-            }
-            return read;
+            byte[] bytes = Files.readAllBytes(path);
+            return store(file, HashedFile.of(file.name(), bytes), check, sum -> repository.store(sum, run, bytes));
         }
-        StoredFile read = same != null ? same : file.with(Checksums.of(path));
+        try (FileChannel channel = FileChannel.open(path)) {
+            HashedFile content = HashedFile.of(file.name(), channel);
+            return store(file, content, check, sum -> {
+                // The upload reads the file again, and a failing disk may return other bytes than were checked.
+                boolean sameBytes = repository.store(sum, run, path) == content.crc();
+                if (!sameBytes || !StoredFile.of(file.path(), path).isSame(file)) {
+                    repository.discard(sum, run);
+                    throw new NoSuchFileException(path.toString());
+                }
+            });
+        }
+    }
+
+    private CheckResult store(StoredFile file, HashedFile content, Check check, Upload upload) throws IOException {
+        CheckResult result = CheckResult.of(check, content);
+        if (!result.isIntact()) {
+            IntactCopies.Copy copy = file.isManifest()
+                    ? null
+                    : IntactCopies.find(repository, backup.server(), check, RecordChecks.header(content));
+            return copy == null ? result : substitute(file.path(), copy);
+        }
+        boolean checked = hasRecords(check) && !file.isManifest() && !result.refersToBlobs();
+        StoredFile read = new StoredFile(file.path(), content.length(), content.finish(), file.stamp(), checked, 0);
         if (isMissing(read)) {
-            repository.store(read.sha256(), run, path);
-            if (!StoredFile.of(file.path(), path).isSame(file)) {
-                repository.discard(read.sha256(), run);
-                throw new NoSuchFileException(path.toString());
-            }
+            upload.as(read.sha256());
             uploaded.put(read.sha256(), read.length());
         }
-        return read;
+        stored.put(file.path(), read);
+        return result;
+    }
+
+    private interface Upload {
+        void as(String sum) throws IOException;
+    }
+
+    private static boolean hasRecords(Check check) {
+        return !BackupCheck.ANY_CONTENT.equals(check.expected());
+    }
+
+    private static boolean maySkip(StoredFile unchanged, Check check) {
+        return !hasRecords(check) || (unchanged.checked() && check.expected() != null);
+    }
+
+    private CheckResult substitute(String path, IntactCopies.Copy copy) {
+        substitutes.put(path, copy);
+        // Without a stamp, each backup reads the source again, and reports the damage while it lasts.
+        stored.put(path, new StoredFile(path, copy.file().length(), copy.file().sha256(), ""));
+        announce(); // the backup that lists the copy may have expired
+        return copy.result();
     }
 
     private boolean isMissing(StoredFile file) {

@@ -22,6 +22,12 @@ public record Checkpoint(Path data, Path directory, long version, String server,
          * @throws BackupException on failure
          */
         Checkpoint take();
+
+        /**
+         * Reports a file of the checkpoint as damaged. The store verifies its own copy, and its next checkpoint omits
+         * the file if only dead records are affected.
+         */
+        default void recheck(String file) {}
     }
 
     /** {@return the name of this machine} */

@@ -22,6 +22,8 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import java.util.zip.CheckedInputStream;
 
 /** A backup target in a directory on a local or network file system. */
 final class DirectoryTarget implements BackupTarget {
@@ -122,9 +124,10 @@ final class DirectoryTarget implements BackupTarget {
     }
 
     @Override
-    public void put(String name, Path file) throws IOException {
-        try (InputStream in = Files.newInputStream(file)) {
+    public long put(String name, Path file) throws IOException {
+        try (CheckedInputStream in = new CheckedInputStream(Files.newInputStream(file), new CRC32C())) {
             write(name, in::transferTo);
+            return in.getChecksum().getValue();
         } catch (NoSuchFileException e) {
             throw e;
         } catch (IOException e) {

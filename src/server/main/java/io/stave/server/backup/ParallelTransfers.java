@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 /** Processes several files concurrently, since a single connection rarely saturates the network. */
 final class ParallelTransfers {
 
-    private static final int THREADS = 4;
+    static final int THREADS = 4;
     private static final long SHUTDOWN_TIMEOUT_SECONDS = 60;
 
     private ParallelTransfers() {}

@@ -1,5 +1,6 @@
 package io.stave.server.backup;
 
+import io.stave.engine.backup.RecordChecks.Check;
 import io.stave.server.backup.BackupException.Reason;
 import io.stave.server.backup.BackupTarget.Item;
 import java.io.IOException;
@@ -56,6 +57,7 @@ public final class Repository implements AutoCloseable {
     static final String DAMAGED = "damaged/";
     static final String DOCUMENT = ".json";
     static final String DELETED = ".deleted";
+    static final String VERIFIED = ".verified";
     /** The number of hexadecimal digits in a checksum. */
     static final int CHECKSUM_DIGITS = 64;
 
@@ -134,6 +136,11 @@ public final class Repository implements AutoCloseable {
         return live(backups());
     }
 
+    /** The ids of a server's backups, oldest first. */
+    List<String> list(String server) {
+        return list().stream().filter(id -> Backup.server(id).equals(server)).toList();
+    }
+
     /** The ids of the backups that are not deleted. */
     static List<String> live(Map<String, Duration> all) {
         return all.keySet().stream()
@@ -198,12 +205,9 @@ public final class Repository implements AutoCloseable {
     /** {@return the newest backup of a server; empty if there is none or it is corrupt} */
     public Optional<Backup> last(String server) {
         List<Backup> last = new ArrayList<>();
-        list().stream()
-                .filter(id -> Backup.server(id).equals(server))
-                .reduce((older, newer) -> newer)
-                .ifPresent(id -> {
-                    Set<String> unused = readEach(List.of(id), (same, backup) -> last.add(backup));
-                });
+        list(server).stream().reduce((older, newer) -> newer).ifPresent(id -> {
+            Set<String> unused = readEach(List.of(id), (same, backup) -> last.add(backup));
+        });
         return last.stream().findFirst();
     }
 
@@ -276,10 +280,10 @@ public final class Repository implements AutoCloseable {
 
     /**
      * Uploads a file under its checksum. The name includes {@code run}, so that two backups never write the same
-     * object.
+     * object. Returns the CRC32C of the stored bytes.
      */
-    void store(String sum, String run, Path file) throws IOException {
-        target.put(FILES + sum + "-" + run, file);
+    long store(String sum, String run, Path file) throws IOException {
+        return target.put(FILES + sum + "-" + run, file);
     }
 
     /** Uploads a small file from memory. */
@@ -319,6 +323,16 @@ public final class Repository implements AutoCloseable {
     /** Downloads a file and returns whether it matches its checksum. */
     boolean copy(Item file, TargetReader.Output out) {
         return reading.copy(file, out);
+    }
+
+    /** Runs a check on the first of a file's copies that matches its checksum. */
+    CheckResult check(List<Item> copies, Check check) {
+        return reading.check(copies, check);
+    }
+
+    /** Records that a backup's records are intact, if the target is writable. */
+    void markVerified(String id) {
+        reading.mark(BACKUPS + id + VERIFIED);
     }
 
     byte[] bytes(String name) {

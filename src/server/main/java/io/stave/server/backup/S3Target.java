@@ -20,6 +20,8 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
+import java.util.zip.CRC32C;
+import java.util.zip.CheckedInputStream;
 import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
 import software.amazon.awssdk.awscore.AwsResponse;
 import software.amazon.awssdk.core.ResponseInputStream;
@@ -140,24 +142,26 @@ final class S3Target implements BackupTarget {
 
     @Override
     public void put(String name, byte[] content) {
-        put(name, () -> new ByteArrayInputStream(content), content.length);
+        put(name, () -> new ByteArrayInputStream(content), content.length, new CRC32C());
     }
 
     @Override
-    public void put(String name, Path file) throws IOException {
+    public long put(String name, Path file) throws IOException {
+        CRC32C crc = new CRC32C();
         long length = Files.size(file);
         try {
             if (length <= PART_BYTES) {
-                put(name, () -> section(file, 0, length), length);
+                put(name, () -> section(file, 0, length), length, crc);
             } else {
-                putParts(name, file, length);
+                putParts(name, file, length, crc);
             }
+            return crc.getValue();
         } catch (SourceFileMissing e) {
             throw e.file;
         }
     }
 
-    private void putParts(String name, Path file, long length) {
+    private void putParts(String name, Path file, long length, CRC32C crc) {
         String upload = call(() -> client.createMultipartUpload(request ->
                         request.bucket(address.bucket()).key(key(name)).overrideConfiguration(timeoutsFor(0)))
                 .uploadId());
@@ -165,7 +169,7 @@ final class S3Target implements BackupTarget {
             long size = Math.max(PART_BYTES, (length + MAX_PARTS - 1) / MAX_PARTS);
             List<CompletedPart> parts = new ArrayList<>();
             for (long from = 0; from < length; from += size) {
-                parts.add(part(name, upload, parts.size() + 1, file, from, Math.min(size, length - from)));
+                parts.add(part(name, upload, parts.size() + 1, file, from, Math.min(size, length - from), crc));
             }
             complete(name, upload, parts, length);
         } catch (RuntimeException e) {
@@ -213,8 +217,8 @@ final class S3Target implements BackupTarget {
                         && "NoSuchUpload".equals(refusal.awsErrorDetails().errorCode()));
     }
 
-    private void put(String name, ContentStreamProvider content, long length) {
-        String sum = md5(content);
+    private void put(String name, ContentStreamProvider content, long length, CRC32C crc) {
+        String sum = md5(content, crc);
         var unused = call(() -> client.putObject(
                 request -> request.bucket(address.bucket())
                         .key(key(name))
@@ -223,9 +227,9 @@ final class S3Target implements BackupTarget {
                 RequestBody.fromContentProvider(content, length, "application/octet-stream")));
     }
 
-    private CompletedPart part(String name, String upload, int number, Path file, long from, long length) {
+    private CompletedPart part(String name, String upload, int number, Path file, long from, long length, CRC32C crc) {
         ContentStreamProvider content = () -> section(file, from, length);
-        String sum = md5(content);
+        String sum = md5(content, crc);
         String tag = call(() -> client.uploadPart(
                         request -> request.bucket(address.bucket())
                                 .key(key(name))
@@ -260,8 +264,9 @@ final class S3Target implements BackupTarget {
         }
     }
 
-    private static String md5(ContentStreamProvider content) {
-        try (InputStream in = content.newStream()) {
+    /** Also updates {@code crc}. S3 rejects an upload that differs from the MD5, so both describe the stored bytes. */
+    private static String md5(ContentStreamProvider content, CRC32C crc) {
+        try (InputStream in = new CheckedInputStream(content.newStream(), crc)) {
             MessageDigest digest = Checksums.digest("MD5");
             Checksums.update(digest, in);
             return Base64.getEncoder().encodeToString(digest.digest());

@@ -11,6 +11,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
 
 /**
  * Backs up a sharded cluster. Each node {@linkplain #store uploads} some shards, with a provisional manifest that
@@ -40,9 +41,15 @@ public final class ShardUpload {
      * @param server the cluster id
      * @param node the uploading node
      * @param shards each shard with the directory of a store that is not being written
+     * @param recheck receives the shard and name of each damaged file, as for {@link Checkpoint.Source#recheck}
      */
     public static ShardUpload store(
-            Repository repository, String server, String node, Map<StoredShard, Path> shards, ProgressCallback progress)
+            Repository repository,
+            String server,
+            String node,
+            Map<StoredShard, Path> shards,
+            BiConsumer<StoredShard, String> recheck,
+            ProgressCallback progress)
             throws IOException {
         Map<StoredFile, Path> files = new HashMap<>();
         for (Map.Entry<StoredShard, Path> shard : shards.entrySet()) {
@@ -58,7 +65,17 @@ public final class ShardUpload {
                 Duration.ZERO,
                 List.of(),
                 List.copyOf(shards.keySet()));
-        transfer.store(backup, files, progress);
+        BackupTransfer.Damage damage = transfer.store(backup, files, progress);
+        for (StoredShard shard : shards.keySet()) {
+            damage.paths().stream()
+                    .filter(path -> path.startsWith(shard.directory()))
+                    .forEach(path -> recheck.accept(
+                            shard, path.substring(shard.directory().length())));
+        }
+        if (!damage.problem().isEmpty()) {
+            // For this reason the coordinator retries, with another replica if there is one.
+            throw new BackupException(Reason.NO_CHECKPOINT, damage.refusal());
+        }
         transfer.announce();
         return new ShardUpload(transfer);
     }

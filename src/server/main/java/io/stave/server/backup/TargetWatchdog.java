@@ -106,9 +106,9 @@ final class TargetWatchdog {
         }
 
         @Override
-        public void put(String name, Path file) throws IOException {
+        public long put(String name, Path file) throws IOException {
             try (Request unused = request("writing", name, Files.size(file))) {
-                target.put(name, file);
+                return target.put(name, file);
             }
         }
 

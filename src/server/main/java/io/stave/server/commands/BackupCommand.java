@@ -12,7 +12,9 @@ import io.stave.server.backup.BackupException;
 import io.stave.server.backup.BackupException.Reason;
 import io.stave.server.backup.BackupRestorer;
 import io.stave.server.backup.BackupVerifier;
+import io.stave.server.backup.Checkpoint;
 import io.stave.server.backup.Repository;
+import io.stave.server.backup.Retention;
 import io.stave.server.lifecycle.CheckpointSocket;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -20,8 +22,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -157,12 +162,29 @@ public final class BackupCommand {
             BackupCreator.Result result = repository.makeRoomFor(
                     () -> isSpread
                             ? CheckpointSocket.createBackup(data, repository, kept, progress::at)
-                            : BackupCreator.run(repository, () -> CheckpointSocket.call(data), kept, progress::at),
+                            : BackupCreator.run(repository, new RunningServer(), kept, progress::at),
                     e -> terminal.err().println("stave: old backups were not deleted: " + e.getMessage()));
             progress.close();
             print("Created backup " + result.id() + ": "
                     + Units.bytes(result.backup().bytes()) + " up to version "
                     + Units.count(result.backup().version()) + ", " + Units.bytes(result.bytes()) + " copied");
+            Retention.notice(repository, result)
+                    .ifPresent(notice -> terminal.err().println("stave: " + notice));
+        }
+
+        private final class RunningServer implements Checkpoint.Source {
+            @Override
+            public Checkpoint take() {
+                return CheckpointSocket.call(data);
+            }
+
+            @Override
+            public void recheck(String file) {
+                terminal.err()
+                        .println(
+                                "stave: " + file + " is damaged on the server's disk; run 'stave verify' on its store");
+                CheckpointSocket.recheck(data, file);
+            }
         }
     }
 
@@ -178,9 +200,20 @@ public final class BackupCommand {
         void run(Repository repository, ProgressReporter progress) {
             List<String> ids = repository.list();
             Map<String, String[]> rows = new ConcurrentSkipListMap<>();
-            repository
-                    .readEach(ids, (id, backup) -> rows.put(id, row(id, backup)))
-                    .forEach(id -> rows.put(id, new String[] {id, "damaged", "", "", "", ""}));
+            AtomicBoolean repaired = new AtomicBoolean();
+            Set<String> damaged = repository.readEach(ids, (id, backup) -> {
+                rows.put(id, row(id, backup));
+                if (backup.followsLossyRepair()) {
+                    repaired.set(true);
+                }
+            });
+            if (repaired.get()) {
+                Retention.keptBeforeRepairs(repository).stream()
+                        .map(rows::get)
+                        .filter(Objects::nonNull)
+                        .forEach(row -> row[row.length - 1] = "until deleted: precedes a lossy repair");
+            }
+            damaged.forEach(id -> rows.put(id, new String[] {id, "damaged", "", "", "", ""}));
             TextTable table = new TextTable("BACKUP", "TIME", ">SIZE", ">VERSION", "OF", "KEPT");
             rows.values().forEach(table::row);
             if (!table.isEmpty()) {
@@ -241,7 +274,7 @@ public final class BackupCommand {
             }
             if (!damages.isEmpty()) {
                 throw new BackupException(
-                        Reason.DAMAGED, Units.counted(damages.size(), "backup") + " cannot be restored");
+                        Reason.DAMAGED, Units.counted(damages.size(), "backup") + " cannot be restored intact");
             }
         }
     }
@@ -280,11 +313,18 @@ public final class BackupCommand {
             String id = repository.find(backup);
             Backup found = repository.read(id);
             progress.begin("restoring " + id);
-            BackupRestorer.run(repository, found, data, progress::at);
+            String damage = BackupRestorer.run(repository, found, data, progress::at);
             progress.close();
             print("Restored " + Units.bytes(found.bytes()) + " to " + data + " from the backup of " + found.time()
                     + ", up to version " + Units.count(found.version()));
-            print("Start a server there: stave serve --data " + data);
+            if (damage.isEmpty()) {
+                print("Start a server there: stave serve --data " + data);
+            } else {
+                terminal.err().println("stave: the backup holds damaged data: " + damage);
+                print(
+                        "The backup is damaged. Restore one that 'stave backup verify' reports as good, or run 'stave verify "
+                                + data.resolve("store") + "' and follow its advice");
+            }
         }
     }
 

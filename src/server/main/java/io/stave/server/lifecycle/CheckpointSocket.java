@@ -42,6 +42,7 @@ public final class CheckpointSocket implements AutoCloseable {
     // The request types.
     private static final String CHECKPOINT = "checkpoint";
     private static final String IS_SPREAD = "is-spread";
+    private static final String RECHECK = "recheck";
     private static final String BACKUP = "backup";
 
     private static final long ACCEPT_RETRY_NANOS = 10_000_000;
@@ -129,6 +130,10 @@ public final class CheckpointSocket implements AutoCloseable {
                 case CHECKPOINT -> checkpoint(out);
                 case IS_SPREAD -> out.writeBoolean(node.isSharded());
                 case BACKUP -> createBackup(in.readUTF(), Duration.ofSeconds(in.readLong()), out);
+                case RECHECK -> {
+                    node.recheck(in.readUTF());
+                    out.writeUTF("");
+                }
                 default -> out.writeUTF("the server runs a different release than this command");
             }
         } catch (IOException e) {
@@ -186,6 +191,19 @@ public final class CheckpointSocket implements AutoCloseable {
             requireSuccess(in);
             return new Checkpoint(data, data.resolve(in.readUTF()), in.readLong(), in.readUTF(), in.readUTF());
         });
+    }
+
+    /** Reports a damaged file to the server, and waits for its {@linkplain Checkpoint.Source#recheck recheck}. */
+    public static void recheck(Path data, String file) {
+        try {
+            String unused = call(data, (out, in) -> {
+                out.writeUTF(RECHECK);
+                out.writeUTF(file);
+                return in.readUTF();
+            });
+        } catch (BackupException e) {
+            // The server has stopped, or its release lacks this request. The backup does not depend on it.
+        }
     }
 
     /** Asks whether the server must {@linkplain #createBackup create} the backup itself. */

@@ -130,6 +130,11 @@ final class ServerBackups implements BackupSource, AutoCloseable {
         }
     }
 
+    @Override
+    public void recheck(String file) {
+        LOG.log(Level.WARNING, "a backup has found damage in " + file);
+    }
+
     private @Nullable ClusterService shardedCluster() {
         return service instanceof ClusterService cluster && cluster.isSharded() ? cluster : null;
     }

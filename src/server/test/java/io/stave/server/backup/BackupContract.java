@@ -134,17 +134,17 @@ abstract class BackupContract {
 
     @Test
     void backupsAreCompleteAndIncremental() throws IOException {
-        Node node = new Node("a", SERVER).write("1.seg", "one").write("MANIFEST", "first");
+        Node node = new Node("a", SERVER).write("1.seg", "one").write("index", "first");
         Files.writeString(node.data.resolve("tokens"), "token");
         BackupCreator.Result first = backUp(node);
-        node.write("2.seg", "two").write("MANIFEST", "second");
+        node.write("2.seg", "two").write("index", "second");
         BackupCreator.Result second = backUp(node);
         assertEquals(3, first.files());
         assertEquals(2, second.files());
         assertEquals(List.of(first.id(), second.id()), list());
-        assertEquals(Map.of("store/1.seg", "one", "store/MANIFEST", "first", "tokens", "token"), restored(first.id()));
+        assertEquals(Map.of("store/1.seg", "one", "store/index", "first", "tokens", "token"), restored(first.id()));
         assertEquals(
-                Map.of("store/1.seg", "one", "store/2.seg", "two", "store/MANIFEST", "second", "tokens", "token"),
+                Map.of("store/1.seg", "one", "store/2.seg", "two", "store/index", "second", "tokens", "token"),
                 restored(second.id()));
     }
 
@@ -161,20 +161,20 @@ abstract class BackupContract {
 
     @Test
     void backupRestartsIfItsCheckpointIsReplacedMeanwhile() throws IOException {
-        Node node = new Node("a", SERVER).write("1.seg", "one").write("MANIFEST", "first");
+        Node node = new Node("a", SERVER).write("1.seg", "one").write("index", "first");
         AtomicBoolean replaced = new AtomicBoolean();
         try (Repository repository = repository()) {
             BackupCreator.Result result = BackupCreator.run(repository, node, Duration.ZERO, (done, total) -> {
                 if (replaced.compareAndSet(false, true)) {
                     try {
-                        node.write("MANIFEST", "second").write("2.seg", "two");
+                        node.write("index", "second").write("2.seg", "two");
                         Files.delete(node.data.resolve("checkpoint/1.seg"));
                     } catch (IOException e) {
                         throw new AssertionError(e);
                     }
                 }
             });
-            assertEquals(Map.of("store/2.seg", "two", "store/MANIFEST", "second"), restored(result.id()));
+            assertEquals(Map.of("store/2.seg", "two", "store/index", "second"), restored(result.id()));
         }
     }
 

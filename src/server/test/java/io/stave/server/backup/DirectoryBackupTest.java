@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests backups to a directory, and the layout that all targets share. */
 @Tag("long")
-class DirectoryBackupTest extends BackupContract {
+class DirectoryBackupTest extends DamagedBackupContract {
 
     /** Written by the first release. Every later release must be able to read it. */
     private static final Path RELEASED = Path.of("src/server/test/resources/io/stave/server/backup/format-1");
@@ -62,7 +62,10 @@ class DirectoryBackupTest extends BackupContract {
         try (Repository repository = Repository.open(RELEASED.toString(), false)) {
             String id = repository.find(null);
             assertEquals(List.of("20270101T120000500Z-0123abcd-ba4db721d8046e03"), repository.list());
-            assertEquals(Map.of(), BackupVerifier.run(repository, List.of(id), QUIET));
+            // Its files match their SHA-256, but are placeholders instead of a store.
+            assertEquals(
+                    Map.of(id, "store/MANIFEST is damaged at offset 0 (expected a header of 64 bytes, found 4 bytes)"),
+                    BackupVerifier.run(repository, List.of(id), QUIET));
             Path data = directory.resolve("data");
             BackupRestorer.run(repository, repository.read(id), data, QUIET);
             assertEquals("one", Files.readString(data.resolve("store/1.seg")));
@@ -83,6 +86,7 @@ class DirectoryBackupTest extends BackupContract {
         }
         try (Repository repository = Repository.open(address(), false)) {
             Backup backup = repository.read(repository.find(null));
+            assertEquals(Map.of(), BackupVerifier.run(repository, repository.list(), QUIET));
             // An interrupted restore of another backup has already merged all of its shards.
             List<String> united = new ArrayList<>(List.of("another"));
             backup.shards().forEach(shard -> united.add(shard.directory()));

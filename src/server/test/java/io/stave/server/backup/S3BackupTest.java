@@ -2,12 +2,14 @@ package io.stave.server.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.Batch;
 import io.stave.TestDepth;
 import io.stave.server.backup.BackupException.Reason;
 import java.io.IOException;
@@ -16,6 +18,7 @@ import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -28,7 +31,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests backups to S3, against a server that fails intermittently. */
 @Tag("long")
-class S3BackupTest extends BackupContract {
+class S3BackupTest extends DamagedBackupContract {
 
     private S3Server server;
 
@@ -66,6 +69,24 @@ class S3BackupTest extends BackupContract {
     private Reason failure() throws IOException {
         Node node = node();
         return assertThrows(BackupException.class, () -> backUp(node)).reason();
+    }
+
+    @Test
+    void fileThatRotsBetweenItsCheckAndItsUploadIsRejected() throws IOException {
+        Batch inOneSegment = new Batch()
+                .put(new byte[] {1}, Arrays.copyOf(VALUE.getBytes(), S3Target.PART_BYTES / 2))
+                .put(new byte[] {2}, new byte[S3Target.PART_BYTES / 2]);
+        Node node = write(OPTIONS, store -> store.apply(inOneSegment));
+        AtomicInteger posts = new AtomicInteger();
+        server.fault = request -> {
+            if (request.startsWith("POST") && posts.getAndIncrement() == 0) { // begins the multipart upload
+                assertDoesNotThrow(() -> BitRot.flip(checkpoint(), VALUE));
+            }
+            return 0;
+        };
+        assertEquals(
+                Reason.DAMAGED,
+                assertThrows(BackupException.class, () -> backUp(node)).reason());
     }
 
     @Test

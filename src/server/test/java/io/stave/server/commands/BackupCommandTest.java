@@ -1,6 +1,7 @@
 package io.stave.server.commands;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -9,7 +10,9 @@ import io.stave.cli.common.CommandException;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.Style;
 import io.stave.cli.terminal.Terminal;
+import io.stave.engine.repair.Repair;
 import io.stave.server.backup.BackupScheduler;
+import io.stave.server.backup.BitRot;
 import io.stave.server.cluster.ClusterBootstrap;
 import io.stave.server.cluster.ClusterClient;
 import io.stave.server.cluster.NetworkTest;
@@ -29,9 +32,11 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,14 +49,16 @@ class BackupCommandTest {
     private static final HttpClient HTTP = HttpClient.newHttpClient();
 
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
+    private final ByteArrayOutputStream err = new ByteArrayOutputStream();
     private final Terminal terminal =
-            new Terminal(new PrintStream(out, true), System.err, Style.PLAIN, Style.PLAIN, false);
+            new Terminal(new PrintStream(out, true), new PrintStream(err, true), Style.PLAIN, Style.PLAIN, false);
 
     @TempDir
     private Path directory;
 
     private String run(BackupCommand.TargetCommand command, Object... words) throws IOException {
         out.reset();
+        err.reset();
         String[] arguments = new String[words.length];
         for (int i = 0; i < words.length; i++) {
             arguments[i] = words[i].toString();
@@ -164,6 +171,60 @@ class BackupCommandTest {
         try (Server server = start(third)) {
             assertEquals("three", get(server, "/kv/hello"));
         }
+    }
+
+    private String create(Path data, Path target) throws IOException {
+        return run(new BackupCommand.Create(terminal), target, "--data", data, "--keep", "1h");
+    }
+
+    private void assertRestores(Path target, String value) throws IOException {
+        run(new BackupCommand.Verify(terminal), target);
+        run(new BackupCommand.Restore(terminal), target, "--data", directory.resolve("restored"));
+        try (Server server = start(directory.resolve("restored"))) {
+            assertEquals(value, get(server, "/kv/hello"));
+        }
+    }
+
+    @Test
+    void backupOfADamagedServerWarnsAndUsesTheIntactCopy() throws IOException {
+        Path target = directory.resolve("target");
+        Path data = directory.resolve("data");
+        try (Server server = start(data)) {
+            put(server, "precious");
+            create(data, target);
+            Path damaged = BitRot.flip(data.resolve("store"), "precious");
+            BitRot.touch(damaged);
+            create(data, target);
+            assertTrue(err.toString().contains(damaged.getFileName() + " is damaged"), err.toString());
+        }
+        assertRestores(target, "precious");
+    }
+
+    @Test
+    void backupBeforeALossyRepairIsKeptAndNamed() throws IOException {
+        Path target = directory.resolve("target");
+        Path data = directory.resolve("data");
+        String before;
+        try (Server server = start(data)) {
+            put(server, "precious");
+            before = create(data, target).split("[ :]")[2];
+        }
+        BitRot.flip(data.resolve("store"), "precious");
+        Repair.run(data.resolve("store"), plan -> {});
+        try (Server server = start(data)) {
+            put(server, "later");
+            create(data, target);
+            assertTrue(err.toString().contains(before), err.toString());
+            try (Stream<Path> files = Files.walk(target)) {
+                for (Path file : files.toList()) {
+                    Files.setLastModifiedTime(file, FileTime.fromMillis(0));
+                }
+            }
+            create(data, target);
+            assertFalse(err.toString().contains(before), err.toString());
+        }
+        String oldest = run(new BackupCommand.ListAll(terminal), target).split("\n")[1];
+        assertTrue(oldest.startsWith(before) && oldest.contains("precedes a lossy repair"), oldest);
     }
 
     /** The existing checkpoint belongs to the store that was moved aside. */

@@ -205,7 +205,8 @@ public final class BackupParticipant implements AutoCloseable {
             }
             advanceTo(Step.STORING);
             try (Repository repository = Repository.open(target(), false)) {
-                ShardUpload upload = ShardUpload.store(repository, server, node, copies, this::progress);
+                ShardUpload upload = ShardUpload.store(
+                        repository, server, node, copies, BackupParticipant.this::recheck, this::progress);
                 try {
                     synchronized (this) {
                         stored = upload.stored();
@@ -221,6 +222,10 @@ public final class BackupParticipant implements AutoCloseable {
                 }
             }
         }
+    }
+
+    private void recheck(StoredShard copied, String file) {
+        LOG.log(Level.WARNING, "a backup has found damage in " + file + " of shard " + copied.number());
     }
 
     /** Copies a replica, including every write acknowledged before the call. */
