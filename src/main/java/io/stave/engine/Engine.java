@@ -40,6 +40,7 @@ import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.lock.EagerInitialization;
 import io.stave.engine.lock.StackGuard;
+import io.stave.engine.merge.BackgroundMerge;
 import io.stave.engine.read.PointReads;
 import io.stave.engine.spi.SelectiveCheckpoints;
 import io.stave.engine.storage.Storage;
@@ -330,7 +331,7 @@ public final class Engine extends AbstractStoreReader
         Object jfrEvent = storage.events.beginOperation();
         try (StagedBlobs blobs = components.writes.blobs.stage(() -> BatchWrites.conditionsOf(batch, storage))) {
             WriteRequest request = blobs.referredBy(batch(batch, writeOptions, blobs));
-            submit(request);
+            long unused = submit(request);
             return request.result();
         } catch (StagedBlobs.KnownConflictException e) {
             return e.result;
@@ -339,13 +340,20 @@ public final class Engine extends AbstractStoreReader
         }
     }
 
-    private void submit(WriteRequest request) {
+    /**
+     * Writes free space only through a later merge. On a full disk, those that do wait for that merge instead of
+     * failing, so that a full store can be emptied.
+     */
+    private long submit(WriteRequest request) {
+        BackgroundMerge merges = components.maintenance.backgroundMerge;
         while (true) {
+            long rounds = merges.gainfulRounds();
             try {
-                long unused = components.writes.queue.write(request);
-                return;
+                return components.writes.queue.write(request);
             } catch (StoreFullException e) {
-                awaitRoom(request.onlyDeletes(), e);
+                if (!request.waitsForRoom() || !merges.awaitRoom(rounds)) {
+                    throw e;
+                }
             }
         }
     }
@@ -547,25 +555,9 @@ public final class Engine extends AbstractStoreReader
     private long write(String operation, Write write) {
         Object jfrEvent = storage.events.beginOperation();
         try {
-            while (true) {
-                try {
-                    return components.writes.queue.write(write);
-                } catch (StoreFullException e) {
-                    awaitRoom(!write.isPut(), e);
-                }
-            }
+            return submit(WriteRequest.of(write));
         } finally {
             storage.events.ended(jfrEvent, operation);
-        }
-    }
-
-    /**
-     * Deletes free space only through a later merge. On a full disk they wait for that merge instead of failing, so
-     * that a full store can be emptied.
-     */
-    private void awaitRoom(boolean onlyDeletes, StoreFullException refusal) {
-        if (!onlyDeletes || !components.maintenance.backgroundMerge.awaitRoom()) {
-            throw refusal;
         }
     }
 

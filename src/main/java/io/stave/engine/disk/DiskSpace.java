@@ -37,6 +37,7 @@ import org.jspecify.annotations.Nullable;
  *       one new segment, or for the longest existing one. A batch that will be longer still must leave room for its
  *       copy.
  *   <li><i>Deletes</i> write tombstones, plus hint entries of the same size, and free nothing until the next merge.
+ *       Other commits that free space may use the first half of their share.
  *   <li><i>Hints</i> for unsealed segments, and those found missing at open, are written after their records.
  *   <li><i>The margin</i> covers partially filled blocks and the STATS file.
  * </ul>
@@ -74,6 +75,8 @@ public final class DiskSpace {
     private final StoreLog logger;
     private final MergeSpace round;
     private final HardLinks links;
+    private final Shortage ofPuts = new Shortage();
+    private final Shortage ofDeletes = new Shortage();
     private final LongSegments longSegments;
 
     /** Deletes files that only save time, and returns whether there were any. */
@@ -172,6 +175,11 @@ public final class DiskSpace {
         return longSegments;
     }
 
+    /** What refused puts have lacked, or if {@code urgent}, the writes that free space. */
+    public Shortage shortage(boolean urgent) {
+        return urgent ? ofDeletes : ofPuts;
+    }
+
     public HardLinks links() {
         return links;
     }
@@ -204,14 +212,25 @@ public final class DiskSpace {
         if (needed > spendable && !headroom(shares, all).admits(needed, urgent)) {
             Headroom settled = settled();
             if (!settled.admits(needed, urgent)) {
-                throw refuse(bytes, needed, urgent >= needed ? settled.forDeletes() : settled.forPuts());
+                throw refuse(
+                        bytes, needed, urgent >= needed ? settled.forDeletes() : settled.forPuts(), urgent >= needed);
             }
         }
         makeRoom(bytes);
     }
 
-    /** The bytes that writes may spend. They are negative if reserved space is missing. */
-    public record Headroom(long forPuts, long forDeletes) {
+    /**
+     * The bytes that writes may spend. They are negative if reserved space is missing.
+     *
+     * @param deleteShare what deletes can spend once puts are refused
+     */
+    public record Headroom(long forPuts, long forDeletes, long deleteShare) {
+
+        /** For commits with puts that free space. Deletes keep the rest, in case no merge can run. */
+        public long forFreeing() {
+            return forDeletes - deleteShare / 2;
+        }
+
         boolean admits(long needed, long urgent) {
             return needed <= forDeletes && (needed <= urgent || needed - urgent <= forPuts);
         }
@@ -227,7 +246,8 @@ public final class DiskSpace {
     }
 
     private Headroom headroom(DiskShares shares, long all) throws IOException {
-        return new Headroom(all - shares.floorForPuts(), all + rootReservedBytes() - shares.floorForDeletes());
+        return new Headroom(
+                all - shares.floorForPuts(), all + rootReservedBytes() - shares.floorForDeletes(), shares.deletes());
     }
 
     /** Returns the spendable bytes, after waiting for any file deletion in progress. */
@@ -235,7 +255,8 @@ public final class DiskSpace {
         round.deleting.lock();
         round.mutex.lock();
         try {
-            return new Headroom(file.all() - shares().floorForPuts(), spendableByDeletes());
+            DiskShares shares = shares();
+            return new Headroom(file.all() - shares.floorForPuts(), spendableByDeletes(), shares.deletes());
         } finally {
             round.mutex.unlock();
             round.deleting.unlock();
@@ -253,8 +274,8 @@ public final class DiskSpace {
                 - shares(Copies.of(inputs, longSegments::wasAlwaysReserved)).floorForDeletes();
     }
 
-    /** Whether the inputs of earlier merges still take space. */
-    private boolean hasReplacedSegments() {
+    /** Whether the inputs of earlier merges still take space. Thread-safe. */
+    public boolean hasReplacedSegments() {
         return segments.all().size() != segments.list().size();
     }
 
@@ -311,12 +332,13 @@ public final class DiskSpace {
         report(shares, all);
         long forFiles = all - shares.floorForPuts();
         if (bytes > forFiles) {
-            throw refuse(bytes, bytes, forFiles);
+            throw refuse(bytes, bytes, forFiles, false);
         }
     }
 
     /** Wakes the merges, and returns the failure of a write of {@code bytes}. Thread-safe. */
-    public StoreFullException refuse(long bytes, long needed, long spendable) {
+    public StoreFullException refuse(long bytes, long needed, long spendable, boolean urgent) {
+        shortage(urgent).add(needed - spendable);
         refusal.run();
         String parts = needed == bytes
                 ? ""

@@ -59,6 +59,7 @@ public final class BackgroundMerge {
     private final MergeInputs inputs;
     private final MergeController controller;
     private final DyingSegments dying;
+    private final ShortageRelief relief;
     private final MergePolicy policy;
     private final NanoClock clock;
     private final InstantSource wallClock;
@@ -88,7 +89,6 @@ public final class BackgroundMerge {
     /** Bytes of garbage since the worker was last woken. Leader only. */
     private long garbage;
 
-    /** The number of rounds that have freed space. */
     private final AtomicLong gainfulRounds = new AtomicLong();
 
     private volatile @Nullable PassObserver observer;
@@ -128,6 +128,7 @@ public final class BackgroundMerge {
         this.inputs = inputs;
         this.controller = controller;
         this.dying = new DyingSegments(store, controller);
+        this.relief = new ShortageRelief(store, merger);
         this.policy = store.options.mergePolicy();
         this.clock = store.settings.clock();
         this.wallClock = store.options.clock();
@@ -204,12 +205,17 @@ public final class BackgroundMerge {
         }
     }
 
+    /** The number of rounds that have freed space so far. */
+    public long gainfulRounds() {
+        return gainfulRounds.get();
+    }
+
     /**
-     * Waits for a round to free space. Returns false if none did: there is no garbage, merging fails, or the policy is
-     * manual. The caller must hold no lock and must not be the write leader.
+     * Waits for a round to free space, unless one has since {@link #gainfulRounds} returned {@code before}. Returns
+     * false if none did: there is no garbage, merging fails, or the policy is manual. The caller must hold no lock and
+     * must not be the write leader.
      */
-    public boolean awaitRoom() {
-        long before = gainfulRounds.get();
+    public boolean awaitRoom(long before) {
         if (policy.isAutomatic() && !inline && !worker.isCurrentThread()) {
             workUntil(() -> gainfulRounds.get() != before);
         }
@@ -296,7 +302,7 @@ public final class BackgroundMerge {
             return Worker.UNTIL_WOKEN;
         }
         wakeAfter = store.sizing.now() / WAKES_PER_SEGMENT;
-        MergeRoom room = store.space.mergeRoom();
+        MergeRoom room = relief.room();
         long closedFor = untilWindowOpens();
         if (closedFor > 0 && room.pressure() == Level.AMPLE) {
             merging = false;
@@ -306,6 +312,11 @@ public final class BackgroundMerge {
         controller.freeSpace(room.spare(), room.volume());
         controller.expectProgress(true);
         MergePlan plan = choose(room);
+        if (relief.needsLog(plan)) {
+            controller.expectProgress(false); // the roll queues behind writers, which must not wait for this thread
+            relief.sealLog();
+            return 0;
+        }
         if (!plan.isEmpty() && withoutGain.containsAll(plan.segmentIds())) {
             // An earlier round was expected to reclaim space but did not, so exclude these segments for a while.
             plan.segmentIds().forEach(id -> exclude(id, "a recent merge of it gained nothing"));
@@ -317,6 +328,7 @@ public final class BackgroundMerge {
                 .collect(Collectors.joining(", "));
         if (plan.isEmpty()) {
             idle = true;
+            relief.end();
             withoutGain.clear();
             long recheck = Math.min(untilNextExclusionEnds(), dying.recheckNanos());
             return catchingUp ? Worker.UNTIL_WOKEN : Math.min(recheck, reportConversion());
@@ -348,6 +360,7 @@ public final class BackgroundMerge {
         if (!counters.inputs.isEmpty()) {
             withoutGain.clear();
         }
+        relief.reclaimed(counters.bytesReclaimed());
         withoutGain.addAll(counters.withoutGain);
         counters.unreadable.forEach(id -> exclude(id, UNREADABLE));
         if (counters.bytesReclaimed() > 0

@@ -204,7 +204,8 @@ public final class MergePicker {
             total += candidate.stats.length();
             due += candidate.tombstones == Tombstones.DUE ? candidate.stats.tombstoneBytes() : 0;
         }
-        boolean tombstonesCount = due * MIN_RATIO_DIVISOR > total * limits.policy.deadRatio();
+        boolean tombstonesCount =
+                limits.pressure == Level.EXHAUSTED || due * MIN_RATIO_DIVISOR > total * limits.policy.deadRatio();
         List<Input> inputs = picker.inputs(candidate -> tombstonesCount && candidate.tombstones == Tombstones.DUE);
         List<Input> ready = inputs.stream()
                 .filter(input -> !waiting.contains(input.candidate.id()))

@@ -173,8 +173,7 @@ public final class Merger {
     private void merge(@Nullable Collection<Long> chosen, MergeCounters merged) throws IOException {
         MergePlan plan = plan(chosen);
         if (plan.inputs().stream().anyMatch(input -> input.state() == SegmentStats.State.ACTIVE)) {
-            writeQueue.forceThen(log::roll);
-            StaveException unsealed = sealer.await();
+            StaveException unsealed = sealLog();
             ensureOpen();
             plan = plan(chosen);
             if (unsealed != null && inputs.of(plan).isEmpty()) {
@@ -189,6 +188,18 @@ public final class Merger {
             errorHandler.recoverable().succeeded(Work.MERGES);
             errorHandler.recoverable().succeeded(Work.CONVERSION);
         }
+    }
+
+    /** Makes everything that is written so far available to merges. Returns why that has failed, or null. */
+    @Nullable
+    StaveException sealLog() {
+        writeQueue.forceThen(log::roll);
+        return sealer.await();
+    }
+
+    /** Deletes the inputs of earlier rounds without further pauses. */
+    void awaitDeletions() {
+        deleter.await();
     }
 
     private void runAll(List<Segment> remaining, MergeCounters merged) throws IOException {

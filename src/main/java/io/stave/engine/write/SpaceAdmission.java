@@ -33,6 +33,7 @@ final class SpaceAdmission {
         private long needed;
         private long usable;
         private boolean urgent;
+        private boolean splitDue;
         private boolean refused;
         private @Nullable Headroom room;
     }
@@ -61,7 +62,7 @@ final class SpaceAdmission {
     }
 
     /** Whether a request whose conditions hold may join now. If not, it must be prepared again. */
-    boolean admits(WriteRequest request) {
+    boolean admits(WriteRequest request, GroupQueue groups) {
         assert lock.isHeldByCurrentThread();
         Check check = request.spaceCheck;
         Headroom room = check == null ? null : check.room;
@@ -76,6 +77,14 @@ final class SpaceAdmission {
             long ahead = joined - check.endedBefore;
             check.urgent = request.onlyDeletes();
             long spendable = check.urgent ? room.forDeletes() : room.forPuts();
+            // The size limits the lookups under the lock to requests that they can help.
+            if (!check.urgent
+                    && check.needed > spendable - ahead
+                    && check.needed <= Math.max(room.forFreeing(), room.deleteShare())
+                    && FreedSpace.covers(request, store, groups)) {
+                check.urgent = true;
+                spendable = room.forFreeing();
+            }
             check.usable = spendable - ahead;
             if (check.needed <= check.usable) {
                 return true;
@@ -97,12 +106,14 @@ final class SpaceAdmission {
         if (check.refused) {
             request.spaceCheck = null;
             full = true;
-            throw space.refuse(request.recordBytes, check.needed, check.usable);
+            request.deservesRoom = check.urgent || check.splitDue;
+            throw space.refuse(request.recordBytes, check.needed, check.usable, check.urgent);
         }
         if (check.measurements++ > 0) {
             awaitPending.run();
             check.endedBefore += check.ahead;
         }
+        check.splitDue = !space.longSegments().toSplit().isEmpty();
         check.needed = length(request)
                 + space.growthForDrops(manifestBytes(request))
                 + (request.count() > 1 ? space.growthForCopy(request.putBytes) : 0);
@@ -134,6 +145,7 @@ final class SpaceAdmission {
         request.spaceCheck = null;
         long bytes = check == null ? length(request) : check.needed;
         boolean urgent = check == null ? request.onlyDeletes() : check.urgent;
+        request.deservesRoom = false;
         joined += bytes;
         group.diskBytes += bytes;
         if (check != null) {

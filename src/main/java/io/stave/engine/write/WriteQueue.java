@@ -366,7 +366,7 @@ public final class WriteQueue {
     @GuardedBy("lock")
     private boolean admit(WriteRequest request) {
         boolean decided = request.decide(conditions, groups, nextSequence);
-        if (request.sequences() > 0 && !space.admits(request)) {
+        if (request.sequences() > 0 && !space.admits(request, groups)) {
             return false;
         }
         if (request.version() != 0 && !request.directWrites.isEmpty()) {

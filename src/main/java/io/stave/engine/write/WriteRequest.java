@@ -77,6 +77,9 @@ public final class WriteRequest {
     /** Null unless disk space is too scarce to admit the request without measuring it. */
     SpaceAdmission.@Nullable Check spaceCheck;
 
+    /** Whether it was last refused before it joined a group, although merges are expected to make room for it. */
+    boolean deservesRoom;
+
     /** Whether its own append has failed, in a group without other records. */
     boolean failedAlone;
 
@@ -127,7 +130,7 @@ public final class WriteRequest {
         this.task = task;
     }
 
-    static WriteRequest of(Write write) {
+    public static WriteRequest of(Write write) {
         List<Write> writes = List.of(write);
         List<Write> conditions = write.condition == Write.Condition.ALWAYS ? List.of() : writes;
         WriteRequest request =
@@ -252,8 +255,13 @@ public final class WriteRequest {
      * Whether all records are deletes, which may use disk space that is closed to puts. Valid once the request is
      * prepared.
      */
-    public boolean onlyDeletes() {
+    boolean onlyDeletes() {
         return onlyDeletes;
+    }
+
+    /** Whether a request that was refused for lack of disk space should be repeated after a merge. */
+    public boolean waitsForRoom() {
+        return onlyDeletes || deservesRoom;
     }
 
     /** Whether the records are copied before the request joins a group. */
@@ -417,6 +425,20 @@ public final class WriteRequest {
         }
         firstSequence = !again && failedCondition == BatchResult.NONE && count > 0 ? first : 0;
         return !again;
+    }
+
+    void addKeysTo(FreedSpace freed) {
+        if (copied != null) {
+            for (int i = copied.nextKey(0); i < count; i = copied.nextKey(i + 1)) {
+                freed.add(copied.high(i), copied.low(i), copied.key(i), copied.isTombstone(i));
+            }
+            return;
+        }
+        for (Write write : writes) {
+            if (write.dropped == null) {
+                freed.add(write.high, write.low, write.key, !write.isPut());
+            }
+        }
     }
 
     private static @Nullable WriteGroup newer(@Nullable WriteGroup one, @Nullable WriteGroup other) {

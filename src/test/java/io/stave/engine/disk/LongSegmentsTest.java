@@ -14,7 +14,6 @@ import io.stave.StoreFullException;
 import io.stave.engine.Engine;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.SimulatedProcess;
-import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.QuietLog;
 import org.junit.jupiter.api.Test;
@@ -75,8 +74,7 @@ class LongSegmentsTest {
     void backgroundMergeReturnsTheRoomForTheCopy() {
         try (Stave store = Engine.open(disk, AUTOMATIC, false)) {
             store.apply(batch(0, 300));
-            int[] end = {300};
-            Background.await(() -> (end[0] = fill(store, end[0], 1)) > 700);
+            assertTrue(store.put(key(300), new byte[3_500_000]) > 0, "the put waits for the split");
         }
     }
 

@@ -201,7 +201,7 @@ class BatchFailureTest {
         assertThrows(StoreFullException.class, () -> store.apply(batch(1000, 2)));
         assertThrows(
                 StoreFullException.class,
-                () -> store.apply(new Batch().delete(key(0)).put(key(1), new byte[9])));
+                () -> store.apply(new Batch().delete(key(0)).put(key(1), new byte[4000])));
         assertTrue(store.apply(deletes).applied());
         assertEquals(KEYS - 3, store.stats().keys());
         directory.usable(-1);
