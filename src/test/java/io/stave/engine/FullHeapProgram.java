@@ -87,7 +87,7 @@ final class FullHeapProgram {
                         LockSupport.parkNanos(PAUSE_NANOS / 100);
                     }
                 }
-            } catch (VirtualMachineError | NoClassDefFoundError | StoreFailedException e) {
+            } catch (VirtualMachineError | LinkageError | StoreFailedException e) {
                 LockSupport.parkNanos(PAUSE_NANOS);
             }
         }
@@ -98,7 +98,7 @@ final class FullHeapProgram {
         fillHeap();
         try {
             store.close();
-        } catch (VirtualMachineError | StoreFailedException e) {
+        } catch (VirtualMachineError | LinkageError | StoreFailedException e) {
             // The caller repeats the close.
         } finally {
             ballast = null;
@@ -110,11 +110,11 @@ final class FullHeapProgram {
         return new Batch().put(new byte[] {(byte) writer, 0}, value).put(new byte[] {(byte) writer, 1}, value);
     }
 
-    /** Also accepts a class whose initializer has run out of memory, which the JVM never retries. */
+    /** Also accepts a class or lambda whose first use has run out of memory, which the JVM never retries. */
     private static void unlessStopped(Runnable call) {
         try {
             call.run();
-        } catch (StoreFailedException | NoClassDefFoundError e) {
+        } catch (StoreFailedException | LinkageError e) {
             e.printStackTrace();
         }
     }

@@ -36,7 +36,7 @@ public final class Parallel {
             while (helpers.size() < count) {
                 helpers.add(Scheduler.SHARED.start(name, work));
             }
-        } catch (OutOfMemoryError | InternalError e) {
+        } catch (VirtualMachineError | LinkageError e) {
             // No memory for another thread. The running ones take over its share.
         }
         work.run();

@@ -222,7 +222,7 @@ public final class Scheduler {
                 }
                 threads = Math.min(waiting, earliest <= lastTick ? Math.max(1, 2 * threads) : 1);
                 dispatch(owner, threads);
-            } catch (OutOfMemoryError | InternalError e) {
+            } catch (VirtualMachineError | LinkageError e) {
                 earliest = now;
             }
             lastTick = Platform.nanoTime();
@@ -252,16 +252,24 @@ public final class Scheduler {
     private void dispatch(ThreadPool owner, int threads) {
         try {
             for (int i = 0; i < threads && pool == owner; i++) {
-                CompletableFuture<@Nullable Void> arrived = new CompletableFuture<>();
-                Platform.execute(owner, () -> {
-                    Futures.complete(arrived, null);
-                    runDue(false);
-                });
-                Object unused = Platform.join(arrived);
+                Helper helper = new Helper();
+                Platform.execute(owner, helper);
+                Object unused = Platform.join(helper.arrived);
             }
 
-        } catch (OutOfMemoryError | InternalError e) {
+        } catch (VirtualMachineError | LinkageError e) {
             runDue(true);
+        }
+    }
+
+    /** Not a lambda: if one fails to link on a full heap, the JVM may never try again. */
+    private final class Helper implements Runnable {
+        final CompletableFuture<@Nullable Void> arrived = new CompletableFuture<>();
+
+        @Override
+        public void run() {
+            Futures.complete(arrived, null);
+            runDue(false);
         }
     }
 
@@ -273,7 +281,7 @@ public final class Scheduler {
                     client.runHere(borrowed);
                 }
             }
-        } catch (OutOfMemoryError | InternalError e) {
+        } catch (VirtualMachineError | LinkageError e) {
             // The rest are still due at the next tick.
         }
     }
