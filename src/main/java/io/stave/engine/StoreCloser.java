@@ -161,6 +161,9 @@ public final class StoreCloser {
             return;
         }
         components.writes.log.force();
+        if (storage.liveBlobs.anyUnreferenced()) {
+            components.writes.syncNotice.writeToManifest();
+        }
         storage.liveBlobs.takeUnreferenced().forEach(components.writes::removeBlob);
         components.writes.log.end();
         if (components.writes.sealer.await() != null) {
