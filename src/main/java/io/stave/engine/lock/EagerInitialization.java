@@ -28,6 +28,7 @@ public final class EagerInitialization {
             "io.stave.TypedRange",
             "io.stave.WriteOptions",
             "io.stave.engine.events.JfrEvents",
+            "io.stave.engine.format.hint.HintFormat",
             "io.stave.engine.format.segment.RecordKind",
             "io.stave.engine.format.segment.RecordKind$1",
             "io.stave.engine.query.range.CursorReadAhead",

@@ -16,7 +16,8 @@ final class AsyncWrite<R> extends Worker.Task {
     private final R result;
     private final Consumer<AsyncWrite<?>> completeGroup;
 
-    final int bytes;
+    /** Its size. In a group's first write, the size of them all. */
+    long bytes;
 
     @Nullable
     AsyncWrite<?> nextInGroup;

@@ -72,9 +72,7 @@ final class AsyncWriteLimiter {
 
     /** Releases the bytes of a whole group. */
     void release(AsyncWrite<?> first) {
-        for (AsyncWrite<?> write = first; write != null; write = write.nextInGroup) {
-            pending -= write.bytes;
-        }
+        pending -= first.bytes;
         lock.signalAll();
     }
 

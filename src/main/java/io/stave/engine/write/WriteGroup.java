@@ -98,10 +98,11 @@ final class WriteGroup {
     }
 
     void addAsync(AsyncWrite<?> write) {
-        if (lastAsync == null) {
+        if (firstAsync == null || lastAsync == null) {
             firstAsync = write;
         } else {
             lastAsync.nextInGroup = write;
+            firstAsync.bytes += write.bytes;
         }
         lastAsync = write;
     }

@@ -7,6 +7,7 @@ import io.stave.StoreClosedException;
 import io.stave.StoreFailedException;
 import io.stave.StoreFullException;
 import io.stave.engine.common.BackgroundErrorHandler;
+import io.stave.engine.common.Futures;
 import io.stave.engine.common.NanoClock;
 import io.stave.engine.common.Worker;
 import io.stave.engine.io.StoreDirectory;
@@ -219,7 +220,7 @@ public final class WriteQueue {
             }
             CompletableFuture<R> refused = new CompletableFuture<>();
             var unused = enqueue(WriteRequest.check(List.of()), overflow, () -> e)
-                    .whenComplete((inOrder, failure) -> refused.completeExceptionally(e));
+                    .whenComplete((inOrder, failure) -> Futures.fail(refused, e));
             return refused;
         } finally {
             request.freeCopy();
