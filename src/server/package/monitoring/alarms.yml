@@ -21,7 +21,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B left for puts: free space, or delete keys."
       - alert: StaveDamage
-        expr: stave_damaged_segments > 0
+        expr: stave_damaged_segments > 0 or stave_damaged_blobs > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has damaged files: check the disk and run 'stave verify'."

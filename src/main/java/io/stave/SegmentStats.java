@@ -15,7 +15,7 @@ import java.util.Objects;
  * @param expiredBytes the part of {@code deadBytes} that is expired puts, which count as dead once a sweep has found
  *     them
  * @param tombstoneBytes bytes of tombstones; a merge drops those that are no longer needed
- * @param damaged whether a record failed verification, in which case merges keep the segment
+ * @param damaged whether corruption was found in it. Merges keep it as long as a corrupt record is live
  * @param minVersion the lowest version in the segment, or {@link Stave#NO_VERSION} if it has no records
  * @param maxVersion the highest version in the segment, or {@link Stave#NO_VERSION} if it has no records
  * @since 0.1

@@ -38,6 +38,7 @@ import java.util.Objects;
  * @param transactions counters of transactions and updates; since 0.8
  * @param unfinishedDrops the {@linkplain Stave#dropRange(byte[], byte[]) drops} whose keys are still being removed in
  *     the background; since 0.8
+ * @param damage the corruption that the store has found; since 0.10
  * @since 0.1
  */
 public record Stats(
@@ -69,7 +70,9 @@ public record Stats(
                 meter = "drops.unfinished",
                 unit = "drops",
                 help = "Drops whose keys are still being removed")
-        int unfinishedDrops) {
+        int unfinishedDrops,
+
+        Damage damage) {
 
     /** Rejects null components and makes an immutable copy of the list. */
     public Stats {
@@ -87,6 +90,49 @@ public record Stats(
         Objects.requireNonNull(rangeIndex, "rangeIndex");
         Objects.requireNonNull(sizes, "sizes");
         Objects.requireNonNull(transactions, "transactions");
+        Objects.requireNonNull(damage, "damage");
+    }
+
+    /** Creates the statistics of a store whose only damage is that of its segments. */
+    public Stats(
+            Instant time,
+            long uptimeNanos,
+            long keys,
+            long lastVersion,
+            Space space,
+            Blobs blobs,
+            Keydir keydir,
+            Operations operations,
+            Commits commits,
+            Merges merges,
+            Snapshots snapshots,
+            BackPressure backPressure,
+            List<SegmentStats> segments,
+            RecoveryReport recovery,
+            RangeIndex rangeIndex,
+            Sizes sizes,
+            Transactions transactions,
+            int unfinishedDrops) {
+        this(
+                time,
+                uptimeNanos,
+                keys,
+                lastVersion,
+                space,
+                blobs,
+                keydir,
+                operations,
+                commits,
+                merges,
+                snapshots,
+                backPressure,
+                segments,
+                recovery,
+                rangeIndex,
+                sizes,
+                transactions,
+                unfinishedDrops,
+                new Damage((int) segments.stream().filter(SegmentStats::damaged).count(), 0, 0));
     }
 
     /** Creates the statistics of a store without cached sizes, transactions and drops. */
@@ -160,6 +206,30 @@ public record Stats(
                 recovery,
                 new RangeIndex(0, 0));
     }
+
+    /**
+     * The corruption that reads, merges and checkpoints have found. A file counts until its corrupt records are dead
+     * and merged away, or it has been repaired or replaced. That includes restarts.
+     *
+     * @param segments the number of damaged segments
+     * @param blobs the number of blobs that are damaged or missing
+     * @param found the number of corrupt locations that were passed to {@link StoreListener#corrupted} since the open,
+     *     including those that are gone
+     * @since 0.10
+     */
+    public record Damage(
+            @Statistic(
+                    kind = SUM,
+                    meter = "damaged.segments",
+                    unit = "segments",
+                    help = "Segments with a corrupt record")
+            int segments,
+
+            @Statistic(kind = SUM, meter = "damaged.blobs", unit = "blobs", help = "Blobs that are corrupt or missing")
+            int blobs,
+
+            @Statistic(kind = COUNTER, meter = "damage.found", unit = "locations", help = "Corrupt locations found")
+            long found) {}
 
     /**
      * Memory usage of the range index, which holds the keys of the ranges that are scanned often.

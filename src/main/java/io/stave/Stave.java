@@ -960,6 +960,8 @@ public interface Stave extends StaveReader {
      * added and obsolete ones deleted. A crash leaves either the old checkpoint or the new one. If a repair has lost
      * records since, the old one is {@linkplain CheckpointReport#preserved() preserved} in a subdirectory.
      *
+     * <p>Corrupt records that are dead do not make it fail. It first merges their segment, under any merge policy.
+     *
      * <p>A checkpoint can be read in place with {@link #openReadOnly(Path)}. Opening it for writing turns it into an
      * independent store, which can no longer be updated as a checkpoint. A hard-linked checkpoint does not protect
      * against disk failure; for a backup, put {@code directory} on another disk or copy it there.
@@ -972,8 +974,8 @@ public interface Stave extends StaveReader {
      * @throws StoreLockedException if {@code directory} is open for writing
      * @throws StoreFullException if the destination runs out of space; the files written so far are deleted
      * @throws StoreIOException if a file cannot be read or written. Failures in the destination never affect this store
-     * @throws CorruptionException if a record of this store fails verification, or the contents of {@code directory}
-     *     are corrupt
+     * @throws CorruptionException if a live record of this store fails verification, or the contents of
+     *     {@code directory} are corrupt
      * @throws StoreFailedException if the store has stopped accepting writes
      */
     CheckpointReport checkpoint(Path directory);
@@ -999,6 +1001,9 @@ public interface Stave extends StaveReader {
      * <p>Checkpoints finish in the order of their calls. The call waits while 16 are unfinished, and in a store with
      * blobs, until the keydir has loaded. Closing the store ends them with {@link StoreClosedException}; cancelling the
      * future does not. The directory has no new MANIFEST before all other files are durable.
+     *
+     * <p>If the checkpoint is the first to find corruption in a dead record, it fails, since its point in time is
+     * fixed. The store removes that damage, so the next checkpoint succeeds.
      *
      * @param directory the destination, which is created if missing
      * @param options whether to verify and to link the files

@@ -41,8 +41,9 @@ public interface StoreListener {
     default void merged(MergeReport report) {}
 
     /**
-     * Called when a read, merge, snapshot or open finds corrupt data; an open then fails. Each location is reported
-     * once while the store is open, up to 1,024 locations.
+     * Called when a read, merge, checkpoint or open finds corrupt data. Each location is reported once while the store
+     * is open; beyond 1,024 locations, only the first in each file is. Damage that remains is reported again soon after
+     * each open. {@link Stave#health()} and {@link Stats#damage()} show it until it is gone.
      *
      * @param damage the exception that the operation encountered, with the file, the offset and the remedy
      */

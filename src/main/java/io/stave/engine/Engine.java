@@ -463,6 +463,12 @@ public final class Engine extends AbstractStoreReader
     }
 
     @Override
+    public void recheck(String file) {
+        ensureOpen();
+        var unused = components.maintenance.damage.recheck(file);
+    }
+
+    @Override
     public boolean prepareCheckpoint() {
         ensureOpen();
         return components.maintenance.imageSaver.requestCatchUp();

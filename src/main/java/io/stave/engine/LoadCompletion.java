@@ -44,6 +44,7 @@ final class LoadCompletion implements KeydirLoad.Observer {
             store.writes.queue.forceThen(store.writes.syncNotice::write);
             orphanedBlobs.forEach(id -> store.storage.pinnedFiles.deleteBlob(0, () -> store.writes.blobs.delete(id)));
         }
+        store.maintenance.damage.start();
         for (ListedSegment segment : store.storage.load.unread()) {
             if (!store.closed && !store.storage.errorHandler.failed()) {
                 store.maintenance.hintCheck.add(segment);

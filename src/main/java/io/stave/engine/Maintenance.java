@@ -2,6 +2,7 @@ package io.stave.engine;
 
 import io.stave.engine.backup.Checkpoints;
 import io.stave.engine.common.Worker;
+import io.stave.engine.damage.DamageMonitor;
 import io.stave.engine.image.ImageSaver;
 import io.stave.engine.image.TableWriter;
 import io.stave.engine.log.HintCheck;
@@ -33,6 +34,7 @@ public final class Maintenance {
     final BackgroundMerge backgroundMerge;
     final CatchUp catchUp;
     final ImageSaver imageSaver;
+    final DamageMonitor damage;
     final Checkpoints checkpoints;
     final HintCheck hintCheck;
 
@@ -51,7 +53,6 @@ public final class Maintenance {
                 new TableWriter(storage, publication::published, writes::syncAndMark),
                 () -> publication.published() - sequenceAtOpen + writes.keydirUpdater.copies());
         storage.space.cache(imageSaver::evict);
-        this.checkpoints = new Checkpoints(storage, writes.queue, writes.log, writes.sealer, imageSaver);
         CompressionPolicy compression = new CompressionPolicy(storage.options, storage);
         InputDeleter deleter = new InputDeleter(storage);
         MergeInputs inputs = new MergeInputs(storage, deleter, compression);
@@ -68,6 +69,8 @@ public final class Maintenance {
                 drops);
         this.backgroundMerge = new BackgroundMerge(
                 storage, merger, inputs, writes.controller, () -> Math.min(sweep(), compression.recheckNanos()));
+        this.damage = new DamageMonitor(storage, merger, backgroundMerge);
+        this.checkpoints = new Checkpoints(storage, writes.queue, writes.log, writes.sealer, imageSaver, damage);
         this.catchUp = new CatchUp(storage, backgroundMerge, writes.sealer, imageSaver, drops);
         this.hintCheck = new HintCheck(storage, writes.sealer);
     }

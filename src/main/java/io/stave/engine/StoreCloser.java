@@ -130,6 +130,7 @@ public final class StoreCloser {
         components.maintenance.sweeper.close();
         components.maintenance.merger.close();
         components.maintenance.backgroundMerge.close();
+        components.maintenance.damage.close();
         components.maintenance.imageSaver.close();
         if (saveImage) {
             components.maintenance.imageSaver.saveBeforeClose();
@@ -171,6 +172,9 @@ public final class StoreCloser {
         }
         if (storage.errorHandler.failed()) {
             return;
+        }
+        if (components.maintenance.damage.hasSeenDamage()) {
+            components.maintenance.damage.save();
         }
         if (components.writes.log.unsealed().isEmpty()) {
             closeCleanly();

@@ -59,7 +59,8 @@ public final class StoreComponents {
         this.purger = new Purger(storage, queries, writes.queue, writes.keydirUpdater, writes.log, this::wakeMerges);
         this.maintenance = new Maintenance(storage, writes, purger);
         this.changes = changeFeeds(storage.publication::published);
-        this.report = new StatsReport(storage.counters, storage.load::report, storage.space.links()::bytes);
+        this.report =
+                new StatsReport(storage.counters, storage.events, storage.load::report, storage.space.links()::bytes);
         this.statsFile =
                 new StatsFile(storage.directory, this::peekStats, this::activity, storage.space::roomForOptionalFile);
         this.ticker = storage.worker("stave-stats", this::tick);
@@ -124,7 +125,7 @@ public final class StoreComponents {
     /** Changes with every read, write, seal and sweep, and continuously during a merge or snapshot. */
     private long activity() {
         boolean busy = maintenance.merger.running() || queries.snapshots().anyOpen();
-        return busy ? Platform.nanoTime() : storage.calls() + maintenance.rounds();
+        return busy ? Platform.nanoTime() : storage.calls() + maintenance.rounds() + maintenance.damage.passes();
     }
 
     public Stats stats() {

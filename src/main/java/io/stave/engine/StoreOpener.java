@@ -69,6 +69,7 @@ public final class StoreOpener {
     private static void start(StoreComponents components) {
         Storage storage = components.storage;
         Recovery.Recovered recovered = storage.recovered;
+        storage.events.onCorruption(components.maintenance.damage::found);
         components.queries.restore(recovered.summary());
         storage.start(components.maintenance.backgroundMerge::wake);
         components.writes.sealer.cleanUpAfterOpen(recovered.left(), recovered.withoutHint());
@@ -81,6 +82,7 @@ public final class StoreOpener {
             components.maintenance.catchUp.atOpen(undecided);
         }
         if (!deferred) {
+            components.maintenance.damage.start();
             components.maintenance.backgroundMerge.start();
         }
         components.purger.wakeIfNeeded();

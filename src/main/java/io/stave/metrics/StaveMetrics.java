@@ -7,7 +7,6 @@ import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.BaseUnits;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.stave.DiskRoom;
-import io.stave.SegmentStats;
 import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.StaveReader;
@@ -165,11 +164,6 @@ public final class StaveMetrics implements MeterBinder, AutoCloseable {
     private static void listsAndDistributions(MeterList list) {
         list.gauge("stave.segments", "segments", "Live segments", stats -> stats.segments()
                 .size());
-        list.gauge(
-                "stave.damaged.segments",
-                "segments",
-                "Segments with a corrupt record",
-                stats -> stats.segments().stream().filter(SegmentStats::damaged).count());
         list.counter(
                 "stave.group.records",
                 "records",

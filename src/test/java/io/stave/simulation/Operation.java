@@ -70,7 +70,7 @@ enum Operation {
     FILL_DISK(60, 1, (run, dice) -> run.promises.fillAndEmpty(dice)),
     CLOCK_JUMP(25, 2, (run, dice) -> run.host.shiftClock(dice)),
     LOSE_CACHES(25, 2, (run, dice) -> run.repairs.loseCaches(dice)),
-    DAMAGE_RECORD(20, 2, (run, dice) -> run.repairs.overwriteDamagedRecord(dice)),
+    DAMAGE_RECORD(20, 2, (run, dice) -> new DamagedRecord(run, dice).overwrite()),
     REPAIR(25, 2, (run, dice) -> run.repairs.damageAndRepair(dice));
 
     /** After these, a feature is in a state that lasts only briefly, or has just been rebuilt. */

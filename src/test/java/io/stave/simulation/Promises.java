@@ -54,7 +54,7 @@ final class Promises {
 
     /** Whether no fault and no lack of space can have kept the store from its work. */
     private boolean isUnhindered() {
-        // Merges leave a segment in which one has met a damaged record, also after a restart.
+        // A segment in which damage was found is merged only on its own, also after a restart.
         boolean marked = run.includes(Operation.DAMAGE_RECORD)
                 && run.store().peekStats().segments().stream().anyMatch(SegmentStats::damaged);
         return run.host.isUndisturbed() && run.host.isSpaceAmple() && !marked;

@@ -1,6 +1,5 @@
 package io.stave.simulation;
 
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.CorruptionException;
@@ -30,7 +29,6 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -103,56 +101,8 @@ final class Repairs {
         }
     }
 
-    /** While the record of a key is damaged, a read must throw, and a write that does not read must work. */
-    void overwriteDamagedRecord(Dice dice) {
-        int key = run.workload.presentKey(dice);
-        Value value = run.history.current()[key];
-        if (value == null || value.bytes.length < 16 || value.expiry != Value.NO_EXPIRY || !quiesce(true)) {
-            return;
-        }
-        SimulatedDirectory disk = run.host.disk();
-        for (String name : Disks.list(disk, ".seg")) {
-            int offset = indexOf(Disks.read(disk, name), value.bytes);
-            if (offset >= 0 && run.host.isUndisturbed()) {
-                int damagedAt = offset + value.bytes.length - 1;
-                run.log("flip the last byte of the value of key " + key + " in " + name);
-                run.host.recordWasDamaged();
-                disk.flip(name, damagedAt);
-                try {
-                    run.reachIf(
-                            !run.tolerating(() -> run.check(store -> run.reads.get(store, key))),
-                            Milestone.DAMAGE_DETECTED);
-                    overwrite(key, dice);
-                } finally {
-                    disk.flip(name, damagedAt);
-                }
-                return;
-            }
-        }
-    }
-
-    private void overwrite(int key, Dice dice) {
-        Effect effect = dice.oneIn(3) ? new Effect.Delete(key) : run.workload.put(key, dice);
-        Write[] write = new Write[1];
-        if (dice.oneIn(2)) {
-            write[0] = run.handles.commitAlone(effect, dice);
-        } else {
-            Writes.make(run, dice, writes -> write[0] = writes.apply(List.of(effect)));
-        }
-        assertFalse(write[0].failure instanceof CorruptionException, "a damaged key cannot be overwritten");
-    }
-
-    private static int indexOf(byte[] content, byte[] part) {
-        for (int i = 0; i + part.length <= content.length; i++) {
-            if (Arrays.equals(content, i, i + part.length, part, 0, part.length)) {
-                return i;
-            }
-        }
-        return -1;
-    }
-
     /** Makes all writes durable, and may let the store seal what it can. Returns false if it has failed. */
-    private boolean quiesce(boolean waits) {
+    boolean quiesce(boolean waits) {
         run.host.heal();
         run.backups.awaitAll();
         run.promises.makeDurable();

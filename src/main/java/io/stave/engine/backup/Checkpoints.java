@@ -3,6 +3,7 @@ package io.stave.engine.backup;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.CheckpointOptions;
 import io.stave.CheckpointReport;
+import io.stave.CorruptionException;
 import io.stave.StaveException;
 import io.stave.StoreClosedException;
 import io.stave.StoreFailedException;
@@ -12,6 +13,8 @@ import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.Failures;
 import io.stave.engine.common.Futures;
 import io.stave.engine.common.Scheduler;
+import io.stave.engine.damage.DamageMonitor;
+import io.stave.engine.damage.DamageMonitor.Verdict;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
@@ -41,8 +44,10 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -62,6 +67,9 @@ import org.jspecify.annotations.Nullable;
  * </ol>
  *
  * <p>The second steps run in the order of their points, so a directory never goes back to an earlier state.
+ *
+ * <p>Damage in dead records blocks no checkpoint (I23). What is known is mended before the first step. What the second
+ * step finds is mended too, and the checkpoint then starts again, unless its caller relies on the first point in time.
  */
 public final class Checkpoints {
 
@@ -137,6 +145,7 @@ public final class Checkpoints {
     private final BlobInventory inventory;
     private final KeydirLoad load;
     private final ImageSaver imageSaver;
+    private final DamageMonitor damage;
 
     /** Held while a point is fixed. */
     private final Mutex lock = new Mutex(LockRank.JOB);
@@ -147,8 +156,14 @@ public final class Checkpoints {
 
     private volatile boolean closed;
 
-    public Checkpoints(Storage store, WriteQueue writeQueue, ActiveLog log, Sealer sealer, ImageSaver imageSaver) {
-
+    public Checkpoints(
+            Storage store,
+            WriteQueue writeQueue,
+            ActiveLog log,
+            Sealer sealer,
+            ImageSaver imageSaver,
+            DamageMonitor damage) {
+        this.damage = damage;
         this.directory = store.directory;
         this.manifestEditor = store.manifestEditor;
         this.reads = store.reads;
@@ -174,7 +189,7 @@ public final class Checkpoints {
         if (options.verify()) {
             load.await(); // so that a failed load fails the checkpoint
         }
-        return finishInOrder(fixPoint(), destination, options);
+        return despiteDeadDamage(() -> finishInOrder(fixPoint(), destination, options));
     }
 
     /** Like {@link #take}, but returns after the first step. Without a thread to spare, it runs both. */
@@ -200,10 +215,52 @@ public final class Checkpoints {
             CheckpointOptions options) {
         try {
             // The point is closed first, so a callback may close the store or take a checkpoint.
-            Futures.complete(result, finishInOrder(point, destination, options));
+            Futures.complete(result, finishOnce(point, destination, options));
         } catch (RuntimeException | Error e) {
             Futures.fail(result, e);
         }
+    }
+
+    private CheckpointReport finishOnce(Point point, Destination destination, CheckpointOptions options) {
+        try {
+            return finishInOrder(point, destination, options);
+        } catch (CorruptionException e) {
+            throw explain(e, damage.recheck(e.file()));
+        }
+    }
+
+    private CheckpointReport despiteDeadDamage(Supplier<CheckpointReport> attempt) {
+        Set<String> gone = new HashSet<>();
+        while (true) {
+            try {
+                return attempt.get();
+            } catch (CorruptionException e) {
+                Verdict verdict = damage.recheck(e.file());
+                if (verdict != Verdict.GONE || !gone.add(e.file())) {
+                    throw explain(e, verdict);
+                }
+            }
+        }
+    }
+
+    private static CorruptionException explain(CorruptionException e, Verdict ofStore) {
+        return switch (ofStore) {
+            case INTACT ->
+                Failures.withAdvice(
+                        e,
+                        "The store's own file is intact, so the damage is in the destination. Check that disk, and"
+                                + " choose a new directory.");
+            case GONE ->
+                Failures.withAdvice(
+                        e, "No live record is affected, and the store has removed the file. Repeat the checkpoint.");
+            case DAMAGED ->
+                Failures.withAdvice(
+                        e,
+                        "An earlier checkpoint in the destination is unchanged. Check the disk. 'stave verify' on the"
+                                + " store names the affected keys: put them again or delete them, and repeat the"
+                                + " checkpoint.");
+            case UNKNOWN -> e;
+        };
     }
 
     /**
@@ -212,14 +269,17 @@ public final class Checkpoints {
      * @param verify selects the segments and hints to verify, by name
      */
     public CheckpointReport takeConcurrently(Destination destination, Predicate<String> verify) {
-        try (Point point = fixPoint()) {
-            return finish(point, destination, true, name -> StoreFiles.isBlob(name) || verify.test(name));
-        }
+        return despiteDeadDamage(() -> {
+            try (Point point = fixPoint()) {
+                return finish(point, destination, true, name -> StoreFiles.isBlob(name) || verify.test(name));
+            }
+        });
     }
 
     private Point fixPoint() {
         long started = Platform.nanoTime();
         StackGuard.ensureRoom();
+        damage.mend();
         if (!load.isComplete() && mayHaveBlobs(directory)) {
             load.await(); // the live blobs are unknown until then
         }

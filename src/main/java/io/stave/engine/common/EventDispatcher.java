@@ -31,7 +31,7 @@ public final class EventDispatcher implements AutoCloseable {
     /** The maximum number of events queued for the listener. */
     static final int MAX_QUEUED_EVENTS = 1024;
 
-    /** Corruption is reported once per location, for at most this many locations. */
+    /** Corruption is reported once per location. Beyond this many locations, it is reported once per file. */
     static final int MAX_CORRUPT_LOCATIONS = 1024;
 
     private final String store;
@@ -40,7 +40,9 @@ public final class EventDispatcher implements AutoCloseable {
     private final Worker worker;
     private final AtomicInteger waiting = new AtomicInteger();
     private final AtomicInteger dropped = new AtomicInteger();
-    private final Set<String> damaged = ConcurrentHashMap.newKeySet();
+    private final Set<String> corruptLocations = ConcurrentHashMap.newKeySet();
+    private final Set<String> corruptFiles = ConcurrentHashMap.newKeySet();
+    private volatile Consumer<CorruptionException> onCorruption = damage -> {};
 
     /** Whether the close has stopped waiting for the listener, which then receives no more events. */
     private volatile boolean abandoned;
@@ -128,8 +130,19 @@ public final class EventDispatcher implements AutoCloseable {
         JfrEvents.endTransaction(jfrEvent, store, committed, conflicts, queuedNanos);
     }
 
-    /** Reports corruption, once per location. Returns its argument for the caller to throw. */
+    /** Sets what marks the file of each {@link #corruption}, before the listener is notified. */
+    public void onCorruption(Consumer<CorruptionException> marker) {
+        onCorruption = marker;
+    }
+
+    /** The number of corrupt locations that have been reported. */
+    public long corruptions() {
+        return corruptLocations.size();
+    }
+
+    /** Reports corruption, once per location (I23). Returns its argument for the caller to throw. */
     public CorruptionException corruption(CorruptionException damage) {
+        onCorruption.accept(damage);
         if (isFirstAtLocation(damage)) {
             if (!(listener instanceof UnloggedDamage)) {
                 Throwable cause = damage.getCause();
@@ -141,7 +154,8 @@ public final class EventDispatcher implements AutoCloseable {
     }
 
     private boolean isFirstAtLocation(CorruptionException damage) {
-        return damaged.size() < MAX_CORRUPT_LOCATIONS && damaged.add(damage.file() + '@' + damage.offset());
+        return (corruptFiles.add(damage.file()) || corruptLocations.size() < MAX_CORRUPT_LOCATIONS)
+                && corruptLocations.add(damage.file() + '@' + damage.offset());
     }
 
     private void dispatch(CorruptionException damage) {

@@ -4,6 +4,7 @@ import io.stave.CorruptionException;
 import io.stave.FormatVersionException;
 import io.stave.StaveException;
 import io.stave.engine.common.BackgroundErrorHandler;
+import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.RecoverableErrors.Work;
 import io.stave.engine.common.SharedHeap;
 import io.stave.engine.common.StoreLog;
@@ -51,6 +52,7 @@ public final class HintProducer {
     private final DiskSpace space;
     private final ObsoleteFiles obsoleteFiles;
     private final StoreLog logger;
+    private final EventDispatcher events;
     private final BackgroundErrorHandler errorHandler;
     private final Queue<Missing> missing = new ConcurrentLinkedQueue<>();
     private volatile boolean ended;
@@ -72,6 +74,7 @@ public final class HintProducer {
         this.space = store.space;
         this.obsoleteFiles = new ObsoleteFiles(directory);
         this.logger = store.logger;
+        this.events = store.events;
         this.errorHandler = store.errorHandler;
     }
 
@@ -123,6 +126,9 @@ public final class HintProducer {
             throw errorHandler.stop(e);
         } catch (IOException | CorruptionException | FormatVersionException | OutOfMemoryError e) {
             errorHandler.recoverable().failed(Work.HINTS, e);
+            if (e.getCause() instanceof CorruptionException damage) {
+                events.corruption(damage); // of the segment that was scanned
+            }
         }
     }
 

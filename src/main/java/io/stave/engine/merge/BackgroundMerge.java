@@ -409,6 +409,11 @@ public final class BackgroundMerge {
                 .reduce(linked.isEmpty() ? Worker.UNTIL_WOKEN : MAX_BACKOFF_NANOS, Math::min);
     }
 
+    /** Whether the policy lets a merge start by itself now. Thread-safe. */
+    public boolean mayRun() throws IOException {
+        return policy.isAutomatic() && !inline && isAllowed();
+    }
+
     /** Whether merges may run: their window is open, or disk space is low. Thread-safe. */
     boolean isAllowed() throws IOException {
         return untilWindowOpens() == 0 || store.space.mergeRoom().pressure() != Level.AMPLE;

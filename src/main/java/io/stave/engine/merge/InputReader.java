@@ -8,6 +8,7 @@ import io.stave.engine.format.segment.SegmentWalk;
 import io.stave.engine.io.FileHeader;
 import io.stave.engine.io.FileWindow;
 import io.stave.engine.io.ReadableFile;
+import io.stave.engine.segments.KnownDamage.Blocker;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.segments.SegmentIdentity;
 import java.io.Closeable;
@@ -36,10 +37,11 @@ final class InputReader implements Closeable {
 
     /** Returns the record that an entry describes, valid until the next call. */
     RecordCursor read(Segment input, KeyEntry entry) throws UnmergeableSegmentException {
-        RecordCursor record = next(input, entry.offset());
+        RecordCursor record = next(input, entry.offset(), entry);
         if (record == null || record.sequence() != entry.sequence() || record.length() != entry.length()) {
             String expected = "a record of " + entry.length() + " bytes with version " + entry.sequence();
-            throw damaged(input, new CorruptionException(input.name(), entry.offset(), expected, "another record"));
+            throw damaged(
+                    input, new CorruptionException(input.name(), entry.offset(), expected, "another record"), entry);
         }
         return record;
     }
@@ -47,6 +49,11 @@ final class InputReader implements Closeable {
     /** Returns the record at {@code offset} or, if control records are there, after them; null at the end. */
     @Nullable
     RecordCursor next(Segment input, long offset) throws UnmergeableSegmentException {
+        return next(input, offset, null);
+    }
+
+    private @Nullable RecordCursor next(Segment input, long offset, @Nullable KeyEntry entry)
+            throws UnmergeableSegmentException {
         try {
             if (!input.equals(current)) {
                 close();
@@ -61,14 +68,14 @@ final class InputReader implements Closeable {
             progress.moved(gap + walk.offset() - offset);
             return record;
         } catch (CorruptionException e) {
-            throw damaged(input, e);
+            throw damaged(input, e, entry);
         } catch (IOException e) {
             context.logger()
                     .warn(
                             input.name() + " cannot be read and is skipped by this merge: " + e
                                     + ". It will be retried; check the disk.",
                             e);
-            throw new UnmergeableSegmentException(input, false);
+            throw new UnmergeableSegmentException(input, null);
         }
     }
 
@@ -91,18 +98,24 @@ final class InputReader implements Closeable {
         return walk.checksum();
     }
 
-    /** Reports damage in an input, and returns the exception that excludes it. */
-    UnmergeableSegmentException damaged(Segment input, CorruptionException e) {
-        context.store()
-                .events
-                .corruption(new CorruptionException(
-                        input.name(),
-                        e.offset(),
-                        e.expected(),
-                        e.actual(),
-                        "The segment is left unmerged; its other keys remain readable. Check the disk. Then close"
-                                + " the store, restore the file if a backup has it, and run 'stave repair'."));
-        return new UnmergeableSegmentException(input, true);
+    /**
+     * Reports damage in an input, and returns the exception that excludes it.
+     *
+     * @param entry the live record that is corrupt, or null if the input is scanned for lack of a hint
+     */
+    UnmergeableSegmentException damaged(Segment input, CorruptionException e, @Nullable KeyEntry entry) {
+        String remedy = entry == null
+                ? "Then close the store, and run 'stave repair'."
+                : "'stave verify' names the affected keys: put them again or delete them.";
+        CorruptionException damage = new CorruptionException(
+                input.name(),
+                e.offset(),
+                e.expected(),
+                e.actual(),
+                "The segment is left unmerged; its other keys remain readable. Check the disk. " + remedy);
+        context.store().events.corruption(entry == null ? damage : damage.withKey(entry.key()));
+        return new UnmergeableSegmentException(
+                input, entry == null ? new Blocker(null, e.offset()) : new Blocker(entry.key(), entry.offset()));
     }
 
     /** Closes the current input. The reader stays usable. */

@@ -122,6 +122,15 @@ public final class MergeInputs {
                 && first.liveBytes() > space.mergeRoom().forCopies();
     }
 
+    /** Whether a damaged segment can be the input of a round now. */
+    boolean canMend(Segment segment) throws IOException {
+        return segments.isUnreplaced(segment)
+                && segment.state() == Segment.State.SEALED
+                && !reads.drops().homes().contains(segment.id())
+                && MergeSpace.maxBytesToCopy(segment) <= space.mergeRoom().forCopies()
+                && linked.unaffordable(List.of(segment)).isEmpty();
+    }
+
     private static MergePlan planOf(List<Segment> round) {
         return new MergePlan(
                 round.stream().map(Segment::stats).toList(),

@@ -107,7 +107,7 @@ final class MergeJob {
         Set<Segment> merged = Set.copyOf(inputs);
         List<Segment> others =
                 live.stream().filter(segment -> !merged.contains(segment)).toList();
-        this.rule = new TombstoneRule(context.store().hash, others, work -> {
+        this.rule = new TombstoneRule(context.store().hash, others, context.store().events::corruption, work -> {
             unspentRuleWork -= work;
             progress.advance(work);
         });
@@ -251,7 +251,7 @@ final class MergeJob {
             try {
                 recoded = recoder.recode(put);
             } catch (CorruptionException e) {
-                throw reader.damaged(input, e);
+                throw reader.damaged(input, e, entry);
             }
             outputFor(recoded == null ? length : recoded.recordLength(put), group.hasSamples(input))
                     .append(index, put, reader.checksum(), recoded);

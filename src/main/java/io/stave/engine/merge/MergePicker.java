@@ -133,7 +133,7 @@ public final class MergePicker {
             if (reason != null) {
                 exclude(candidate, reason);
             } else if (candidate.stats.damaged()) {
-                exclude(candidate, "damaged: left unchanged until it is repaired");
+                exclude(candidate, "damaged: merged on its own, once its corrupt records are dead");
             } else {
                 eligible.add(candidate);
             }

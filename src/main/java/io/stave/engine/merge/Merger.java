@@ -25,6 +25,7 @@ import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import io.stave.engine.log.ActiveLog;
 import io.stave.engine.log.Sealer;
+import io.stave.engine.segments.KnownDamage;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.Segment;
@@ -36,6 +37,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -115,14 +117,38 @@ public final class Merger {
         return reported(false, merged -> {
                     long writtenBefore = drops.writtenBytes();
                     boolean hadDrops = !store.reads.drops().isEmpty(); // they may end during the merge
+                    List<Segment> damaged = store.damage.segments();
                     drops.release();
                     merge(chosen, merged);
                     if (chosen == null && (drops.finish() || hadDrops)) {
                         merge(null, merged); // their homes and tombstones
                     }
+                    mend(
+                            damaged.stream()
+                                    .filter(segment -> chosen == null || chosen.contains(segment.id()))
+                                    .toList(),
+                            merged);
                     merged.bytesForDrops = drops.writtenBytes() - writtenBefore;
                 })
                 .report();
+    }
+
+    /** Rewrites each of these damaged segments, unless a corrupt record is live or there is no room for the copy. */
+    public void mend(Supplier<List<Segment>> damaged) {
+        MergeCounters unused = reported(true, merged -> mend(damaged.get(), merged));
+    }
+
+    /** Each has its own round, since a failure would waste the copies of the other inputs. */
+    private void mend(List<Segment> damaged, MergeCounters merged) throws IOException {
+        if (damaged.stream().anyMatch(segment -> segment.state() == Segment.State.ACTIVE)) {
+            StaveException unused = sealLog(); // a segment that stays unsealed is skipped
+        }
+        for (Segment segment : damaged) {
+            if (inputs.canMend(segment)) {
+                run(List.of(segment), null, merged, Priority.FOREGROUND);
+                settle();
+            }
+        }
     }
 
     /** Executes a background plan in one round. Skips inputs that have been merged since. */
@@ -371,7 +397,8 @@ public final class Merger {
             round.copy();
             boolean splits = round.outputs().size() > 1
                     && !Collections.disjoint(selected, space.longSegments().toSplit());
-            if (!round.reclaims() && !splits && !inputs.compression().converts(encoding)) {
+            boolean mends = selected.stream().anyMatch(Segment::damaged);
+            if (!round.reclaims() && !splits && !mends && !inputs.compression().converts(encoding)) {
                 markEvaluated(selected);
                 selected.forEach(input -> merged.withoutGain.add(input.id()));
                 discard(round, copies, null);
@@ -424,10 +451,10 @@ public final class Merger {
     private void exclude(UnmergeableSegmentException refused, List<Segment> selected, MergeCounters merged) {
         Segment input = refused.input();
         selected.remove(input);
-        if (refused.damaged()) {
+        KnownDamage.Blocker blocker = refused.blocker();
+        if (blocker != null) {
             merged.damaged.add(input.id());
-            input.markDamaged();
-            manifestEditor.markDamaged(input.id());
+            store.damage.block(input, blocker);
         } else {
             merged.unreadable.add(input.id());
         }

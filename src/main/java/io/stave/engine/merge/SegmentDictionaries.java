@@ -50,7 +50,7 @@ final class SegmentDictionaries {
             dictionary = segment.dictionary(file);
         } catch (IOException e) {
             new StoreLog(directory.path()).debug("could not read the dictionary of " + segment.name(), e);
-            throw new UnmergeableSegmentException(segment, false);
+            throw new UnmergeableSegmentException(segment, null);
         }
         // If both copies are damaged, the merge's scan reports it.
         dictionary = dictionary == null ? Dictionary.EMPTY : dictionary;

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
@@ -34,15 +35,18 @@ final class TombstoneRule {
 
     private final KeyHash hash;
     private final List<Segment> others;
+    private final Consumer<CorruptionException> report;
     private final LongConsumer worked;
 
     /**
      * Creates the rule for one round.
      *
      * @param others the live segments that are not inputs
+     * @param report receives the damage that a scan finds in those
      * @param worked receives the cost of each step
      */
-    TombstoneRule(KeyHash hash, List<Segment> others, LongConsumer worked) {
+    TombstoneRule(KeyHash hash, List<Segment> others, Consumer<CorruptionException> report, LongConsumer worked) {
+        this.report = report;
         this.hash = hash;
         this.others = others;
         this.worked = worked;
@@ -107,7 +111,10 @@ final class TombstoneRule {
                 }
                 worked.accept(PROBE);
             });
-        } catch (IOException | CorruptionException e) {
+        } catch (CorruptionException e) {
+            report.accept(e);
+            return;
+        } catch (IOException e) {
             return;
         }
         for (int i = matches.nextSetBit(0); i >= 0; i = matches.nextSetBit(i + 1)) {

@@ -1,7 +1,9 @@
 package io.stave.engine.merge;
 
+import io.stave.engine.segments.KnownDamage.Blocker;
 import io.stave.engine.segments.Segment;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /** Signals that a merge input has a corrupt record or could not be read. */
 final class UnmergeableSegmentException extends IOException {
@@ -9,20 +11,21 @@ final class UnmergeableSegmentException extends IOException {
     private static final long serialVersionUID = 1L;
 
     private final transient Segment input;
-    private final boolean damaged;
+    private final transient @Nullable Blocker blocker;
 
-    UnmergeableSegmentException(Segment input, boolean damaged) {
+    UnmergeableSegmentException(Segment input, @Nullable Blocker blocker) {
         super(input.name() + " is left out of the merge");
         this.input = input;
-        this.damaged = damaged;
+        this.blocker = blocker;
     }
 
     Segment input() {
         return input;
     }
 
-    /** Whether the input is permanently corrupt, as opposed to temporarily unreadable. */
-    boolean damaged() {
-        return damaged;
+    /** The corrupt record, or null if the input is only temporarily unreadable. */
+    @Nullable
+    Blocker blocker() {
+        return blocker;
     }
 }

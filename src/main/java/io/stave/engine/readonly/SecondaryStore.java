@@ -36,6 +36,7 @@ import io.stave.engine.recovery.UnsealedLog;
 import io.stave.engine.segments.ChangeRetention;
 import io.stave.engine.segments.ReaderEpoch;
 import io.stave.engine.segments.Reclaimer;
+import io.stave.engine.segments.Segment;
 import io.stave.engine.segments.StoreFiles;
 import io.stave.engine.stats.StatsReport;
 import java.io.IOException;
@@ -43,6 +44,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -136,7 +138,7 @@ public final class SecondaryStore {
         this.blobFiles = new BlobFiles(directory, events, true);
         Counters counters = new Counters();
         HardLinks links = new HardLinks(directory, () -> this.view.segments().list());
-        this.stats = new StatsReport(counters, firstLoad::report, links::bytes);
+        this.stats = new StatsReport(counters, events, firstLoad::report, links::bytes);
         ReadContext reading =
                 new ReadContext(directory, hash, view.keydir(), view.segments(), epoch, clock, events, blobFiles);
         this.reads = new ReadPath(reading, counters, settings.limitedBy(options), firstLoad::isRunning);
@@ -144,6 +146,8 @@ public final class SecondaryStore {
         this.completeFrom = completeFrom(view);
         this.changes = new StoreChanges.Store(
                 view.manifest().storeId(), new ReadOnlyChangeSource(this), reads, hash, blobFiles, clock, events);
+        events.onCorruption(damage ->
+                Optional.ofNullable(this.view.segments().named(damage.file())).ifPresent(Segment::markDamaged));
     }
 
     /** An operation that needs all the files listed in a MANIFEST. */
@@ -464,7 +468,8 @@ public final class SecondaryStore {
                 previous.version(),
                 reads.drops(),
                 previous.segments().stats(),
-                0);
+                0,
+                previous.manifest().damagedBlobs().size());
     }
 
     private void ensureOpen() {

@@ -72,7 +72,14 @@ final class VisibleStats {
             segments.add(segment.stats(absent.bytes, absent.expiredBytes));
             absentKeys += absent.keys;
         }
-        return report.of(view.keydir(), view.segments(), view.version(), drops, segments, absentKeys);
+        return report.of(
+                view.keydir(),
+                view.segments(),
+                view.version(),
+                drops,
+                segments,
+                absentKeys,
+                view.manifest().damagedBlobs().size());
     }
 
     private Absent find(Segment segment) throws IOException {

@@ -50,6 +50,7 @@ public final class BlobInventory {
     private final Set<Long> referenced = new HashSet<>();
     private final LiveBlobs live = new LiveBlobs();
     private final List<String> deleted = new ArrayList<>();
+    private final Set<String> suspects = new TreeSet<>();
     private volatile boolean allKnown = true;
 
     /**
@@ -109,6 +110,13 @@ public final class BlobInventory {
     /** Whether {@link #reconcile} could read all references, so that {@link #live} lacks no blob. */
     public boolean allKnown() {
         return allKnown;
+    }
+
+    /**
+     * The segments in which {@link #reconcile} could not read a reference, and the referenced blobs that are absent.
+     */
+    public Set<String> suspects() {
+        return suspects;
     }
 
     /** Deletes an orphaned blob during the open. */
@@ -173,8 +181,12 @@ public final class BlobInventory {
             RecordCursor record = reader.copy(segment, location.offset, location.length, null);
             BlobReference blob = BlobReference.decode(record.value(), segment.name(), record.offset());
             boolean gone = !files.contains(blob.id()) && drops.hide(KeyBytes.of(record.key()), record.sequence());
+            if (!gone && !files.contains(blob.id())) {
+                suspects.add(blob.file());
+            }
             return new Reference(blob, record.expiry(), gone);
         } catch (CorruptionException | StoreIOException e) {
+            suspects.add(segment.name());
             logger.warn(
                     segment.name() + ": the record at offset " + Integer.toUnsignedLong(location.offset)
                             + " cannot be read, so the blob that it refers to is unknown: " + e.getMessage()

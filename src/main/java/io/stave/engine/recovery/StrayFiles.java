@@ -117,7 +117,7 @@ public final class StrayFiles {
 
     /** Returns the names of those that are still there. */
     public List<String> list() {
-        for (String name : names) {
+        for (String name : List.copyOf(names)) {
             try {
                 if (!directory.exists(name)) {
                     names.remove(name);

@@ -404,6 +404,7 @@ final class RebuildInspection {
                 null,
                 history,
                 hasDropped ? List.copyOf(drops.values()) : null,
-                merged == null ? LossRecord.NONE : merged.losses());
+                merged == null ? LossRecord.NONE : merged.losses(),
+                List.of());
     }
 }

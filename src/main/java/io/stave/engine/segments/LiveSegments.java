@@ -74,6 +74,16 @@ public final class LiveSegments {
         return unreplaced(segment.handle()) == segment;
     }
 
+    /** Returns the segment of the store that has this file name, or null. */
+    public @Nullable Segment named(String file) {
+        for (Segment segment : state.listed) {
+            if (segment.name().equals(file)) {
+                return segment;
+            }
+        }
+        return null;
+    }
+
     /** Adds a segment before the first location in it is published. */
     public void add(Segment segment) {
         mutex.lock();

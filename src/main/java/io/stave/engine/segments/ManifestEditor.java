@@ -377,9 +377,16 @@ public final class ManifestEditor {
         }
     }
 
-    /** Marks a segment as damaged. */
-    public void markDamaged(long id) {
-        edit(m -> m.segment(id).map(listed -> m.with(listed.withDamage())).orElse(m));
+    /** Marks exactly these files as damaged. Installs a MANIFEST only if that changes it. */
+    public void recordDamage(Set<Long> segments, List<Long> blobs) {
+        mutex.lock();
+        try {
+            if (manifest.withDamage(segments, blobs).generation() != manifest.generation()) {
+                edit(m -> m.withDamage(segments, blobs));
+            }
+        } finally {
+            mutex.unlock();
+        }
     }
 
     /** Releases the reserved sequences and ids that were not used; {@code lastSequence} is the highest one in use. */

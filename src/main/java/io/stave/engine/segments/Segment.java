@@ -237,7 +237,7 @@ public final class Segment implements SegmentSource {
         return maxSequence;
     }
 
-    /** Whether a merge has found a corrupt record in this segment (I7). */
+    /** Whether corruption was found in this segment. It is then merged only on its own (I7, I23). */
     public boolean damaged() {
         return damaged;
     }
@@ -403,6 +403,10 @@ public final class Segment implements SegmentSource {
 
     public void markDamaged() {
         damaged = true;
+    }
+
+    void markIntact() {
+        damaged = false;
     }
 
     /** Marks an empty segment as removed. */

@@ -16,6 +16,12 @@ public interface SelectiveCheckpoints {
     void checkpoint(Path directory, Predicate<Path> verify);
 
     /**
+     * Verifies the store's own segment or blob, after a copy of it has turned out to be damaged. The store reports what
+     * it finds, and removes the file if only dead records are affected.
+     */
+    void recheck(String file);
+
+    /**
      * Updates the keydir image in the background, so that the open of a checkpoint has little to replay.
      *
      * @return whether it is up to date already; poll until it is

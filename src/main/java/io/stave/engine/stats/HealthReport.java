@@ -8,15 +8,16 @@ import io.stave.engine.disk.DiskSpace;
 import io.stave.engine.format.compression.ZstdLibrary;
 import io.stave.engine.io.ForceFailedException;
 import io.stave.engine.recovery.StrayFiles;
+import io.stave.engine.segments.KnownDamage;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.segments.StoreFiles;
 import io.stave.engine.storage.Storage;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +30,7 @@ public final class HealthReport {
     private final BackgroundErrorHandler errorHandler;
     private final DiskSpace space;
     private final LiveSegments segments;
+    private final KnownDamage damage;
     private final StrayFiles strays;
 
     public HealthReport(Storage storage) {
@@ -36,6 +38,7 @@ public final class HealthReport {
         this.errorHandler = storage.errorHandler;
         this.space = storage.space;
         this.segments = storage.segments;
+        this.damage = storage.damage;
         this.strays = storage.recovered.strays();
     }
 
@@ -88,14 +91,12 @@ public final class HealthReport {
     }
 
     private void reportDamage(List<String> problems) {
-        String names = segments.list().stream()
-                .filter(Segment::damaged)
-                .map(Segment::name)
-                .collect(Collectors.joining(", "));
-        if (!names.isEmpty()) {
-            problems.add(
-                    "Records in " + names + " of " + store
-                            + " are damaged; other keys can be read. Check the disk. Then close the store, restore those files if a backup has them, and run 'stave repair'.");
+        List<String> files = damage.files();
+        if (!files.isEmpty()) {
+            problems.add("Records in " + StoreFiles.describe(files) + " of " + store
+                    + " are damaged; other keys can be read. Check the disk. 'stave verify' names the affected keys:"
+                    + " put them again or delete them, and the next merge removes the damage. If it names none, close"
+                    + " the store and run 'stave repair'.");
         }
     }
 

@@ -5,6 +5,7 @@ import io.stave.RecoveryReport;
 import io.stave.SegmentStats;
 import io.stave.Stats;
 import io.stave.engine.common.Counters;
+import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.disk.MergeController;
 import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.lock.Platform;
@@ -26,12 +27,15 @@ public final class StatsReport {
 
     private final long opened = Platform.nanoTime();
     private final Counters counters;
+    private final EventDispatcher events;
     private final Supplier<RecoveryReport> recovery;
     private final LongSupplier linkedBytes;
 
     /** Creates the report for a store that is being opened. */
-    public StatsReport(Counters counters, Supplier<RecoveryReport> recovery, LongSupplier linkedBytes) {
+    public StatsReport(
+            Counters counters, EventDispatcher events, Supplier<RecoveryReport> recovery, LongSupplier linkedBytes) {
         this.counters = counters;
+        this.events = events;
         this.recovery = recovery;
         this.linkedBytes = linkedBytes;
     }
@@ -69,7 +73,8 @@ public final class StatsReport {
                 queries.indexStats(),
                 queries.sizeStats(),
                 snapshots.transactionStats(counters.transactions),
-                store.reads.drops().list().size());
+                store.reads.drops().list().size(),
+                damage(list, store.damage.blobs().size()));
     }
 
     /** Returns the statistics of a read-only store, without {@code absentKeys} of those in its keydir. */
@@ -79,7 +84,8 @@ public final class StatsReport {
             long version,
             Drops drops,
             List<SegmentStats> list,
-            long absentKeys) {
+            long absentKeys,
+            int damagedBlobs) {
         return new Stats(
                 Platform.now(),
                 Platform.nanoTime() - opened,
@@ -98,7 +104,13 @@ public final class StatsReport {
                 new Stats.RangeIndex(0, 0),
                 new Stats.Sizes(0, 0),
                 counters.transactions.stats(0, 0),
-                drops.list().size());
+                drops.list().size(),
+                damage(list, damagedBlobs));
+    }
+
+    private Stats.Damage damage(List<SegmentStats> segments, int blobs) {
+        int damaged = (int) segments.stream().filter(SegmentStats::damaged).count();
+        return new Stats.Damage(damaged, blobs, events.corruptions());
     }
 
     private Stats.Operations operations(long asyncBytes) {

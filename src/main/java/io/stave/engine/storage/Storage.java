@@ -27,6 +27,7 @@ import io.stave.engine.recovery.Recovery;
 import io.stave.engine.segments.ChangeRetention;
 import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.HintBuilder;
+import io.stave.engine.segments.KnownDamage;
 import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ManifestEditor;
@@ -67,6 +68,7 @@ public final class Storage {
     public final ManifestEditor manifestEditor;
     public final LiveSegments segments;
     public final LiveBlobs liveBlobs;
+    public final KnownDamage damage;
     public final PinnedFiles pinnedFiles;
     public final HintBuilder hints;
     public final DiskSpace space;
@@ -119,6 +121,7 @@ public final class Storage {
             this.clock = ExpiryClock.of(options.clock());
             this.segments = recovered.segments();
             this.liveBlobs = recovered.blobs().live();
+            this.damage = new KnownDamage(segments, manifest);
             this.hash = recovered.hash();
             this.load = recovered.load();
             this.pinnedFiles = new PinnedFiles(segments, reclaimer);

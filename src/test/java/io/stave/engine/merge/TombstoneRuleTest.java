@@ -57,7 +57,7 @@ class TombstoneRuleTest {
     private List<Long> droppable(List<Segment> others) {
         BitSet all = new BitSet();
         all.set(0, batch.count());
-        List<Long> sequences = new TombstoneRule(HASH, others, work -> {})
+        List<Long> sequences = new TombstoneRule(HASH, others, damage -> {}, work -> {})
                 .droppable(batch, all).stream()
                         .mapToObj(i -> batch.entry(i).sequence())
                         .toList();

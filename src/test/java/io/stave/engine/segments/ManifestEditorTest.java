@@ -27,6 +27,7 @@ import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -125,8 +126,8 @@ class ManifestEditorTest {
         ListedSegment output = ListedSegment.sealed(LogFile.STORE, manifestEditor.newOutputId(), 400, 43, 11, 20);
         manifestEditor.merged(List.of(1L), List.of(output), Map.of());
         assertEquals(List.of(output), onDisk().segments());
-        manifestEditor.markDamaged(2);
-        assertEquals(List.of(output.withDamage()), onDisk().segments());
+        manifestEditor.recordDamage(Set.of(2L), List.of());
+        assertEquals(List.of(output.withDamage(true)), onDisk().segments());
         manifestEditor.remove(2);
         assertEquals(List.of(), onDisk().segments());
     }

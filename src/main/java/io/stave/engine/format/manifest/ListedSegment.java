@@ -9,7 +9,7 @@ import io.stave.engine.io.StoreId;
  * @param storeId the store id in the file header: this store's, or that of the source of a checkpoint
  * @param id the segment id, which determines the file name
  * @param state whether the remaining fields are final
- * @param damaged whether a merge has found a corrupt record in it (I7)
+ * @param damaged whether corruption was found in it (I23). Only a sealed segment is marked
  * @param length if sealed, the length in bytes including the header. If active, 0 or a length that is known to be
  *     fsynced, which counts like a sync marker for that offset (I4). A merge records it when it commits
  * @param digest the digest, or 0 if active
@@ -83,10 +83,9 @@ public record ListedSegment(
                 storeId, id, state, damaged, bytes, digest, minSequence, maxSequence, compression, stamp);
     }
 
-    /** Returns a copy marked as damaged. */
-    public ListedSegment withDamage() {
+    public ListedSegment withDamage(boolean found) {
         return new ListedSegment(
-                storeId, id, state, true, length, digest, minSequence, maxSequence, compression, stamp);
+                storeId, id, state, found, length, digest, minSequence, maxSequence, compression, stamp);
     }
 
     /** Returns a copy of this sealed segment with the given compression. */

@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param drops the drops that the sealed segments begin and do not end, oldest first. Null if the store has never
  *     dropped a range, and therefore keeps its older format
  * @param losses what repairs have lost
+ * @param damagedBlobs the ids of up to {@value #MAX_DAMAGED_BLOBS} blobs in which corruption was found (I23)
  */
 public record Manifest(
         StoreId storeId,
@@ -39,7 +41,10 @@ public record Manifest(
         @Nullable RetentionState retention,
         History history,
         @Nullable List<Drop> drops,
-        LossRecord losses) {
+        LossRecord losses,
+        List<Long> damagedBlobs) {
+
+    static final int MAX_DAMAGED_BLOBS = 128;
 
     /**
      * Sorts the segments and validates them against the ceilings.
@@ -76,6 +81,7 @@ public record Manifest(
         origins = List.copyOf(origins);
         segments = List.copyOf(sorted);
         drops = drops == null ? null : List.copyOf(drops);
+        damagedBlobs = limit(damagedBlobs);
     }
 
     /** Creates a manifest without retention state or history. */
@@ -98,7 +104,12 @@ public record Manifest(
                 null,
                 History.NONE,
                 null,
-                LossRecord.NONE);
+                LossRecord.NONE,
+                List.of());
+    }
+
+    private static List<Long> limit(List<Long> blobs) {
+        return List.copyOf(blobs.subList(0, Math.min(blobs.size(), MAX_DAMAGED_BLOBS)));
     }
 
     /** Returns the first manifest of a new store: no segments, nothing reserved. */
@@ -151,22 +162,34 @@ public record Manifest(
 
     /** Returns a copy of the same generation, with a new retention state. */
     public Manifest withRetention(@Nullable RetentionState nowKept) {
-        return copy(nowKept, history, drops, losses);
+        return copy(nowKept, history, drops, losses, damagedBlobs);
     }
 
     /** Returns a copy of the same generation, with a new history. */
     public Manifest withHistory(History next) {
-        return copy(retention, next, drops, losses);
+        return copy(retention, next, drops, losses, damagedBlobs);
     }
 
     /** Returns a copy of the same generation, with other drops. */
     public Manifest withDrops(@Nullable List<Drop> unfinished) {
-        return copy(retention, history, unfinished, losses);
+        return copy(retention, history, unfinished, losses, damagedBlobs);
     }
 
     /** Returns a copy of the same generation, with another record of losses. */
     public Manifest withLosses(LossRecord record) {
-        return copy(retention, history, drops, record);
+        return copy(retention, history, drops, record, damagedBlobs);
+    }
+
+    /** Returns the next generation with exactly these files marked as damaged, or this one if they already are. */
+    public Manifest withDamage(Set<Long> segmentIds, List<Long> blobIds) {
+        boolean changes = !limit(blobIds).equals(damagedBlobs);
+        List<ListedSegment> marked = new ArrayList<>();
+        for (ListedSegment segment : segments) {
+            boolean damaged = segment.isSealed() && segmentIds.contains(segment.id());
+            changes |= damaged != segment.damaged();
+            marked.add(segment.withDamage(damaged));
+        }
+        return changes ? copy(retention, history, drops, losses, blobIds).withSegments(marked) : this;
     }
 
     /** 0, or a number that rises with each repair that may have lost records. A checkpoint has that of its source. */
@@ -187,14 +210,16 @@ public record Manifest(
                 retention,
                 epochs,
                 drops,
-                losses);
+                losses,
+                damagedBlobs);
     }
 
     private Manifest copy(
             @Nullable RetentionState newRetention,
             History newHistory,
             @Nullable List<Drop> newDrops,
-            LossRecord newLosses) {
+            LossRecord newLosses,
+            List<Long> newDamagedBlobs) {
         return new Manifest(
                 storeId,
                 secret,
@@ -206,7 +231,8 @@ public record Manifest(
                 newRetention,
                 newHistory,
                 newDrops,
-                newLosses);
+                newLosses,
+                newDamagedBlobs);
     }
 
     /** Returns a copy of the same generation, with the drops of newly sealed segments. */

@@ -320,7 +320,8 @@ final class ManifestFormat {
                     retention,
                     history,
                     null,
-                    notes.losses());
+                    notes.losses(),
+                    notes.damagedBlobs());
         } catch (IllegalArgumentException e) {
             throw invalid(name, BODY_OFFSET, e);
         }

@@ -20,7 +20,9 @@ final class ManifestNotes {
     private static final long LOST_BLOB = FileHeader.magic("STAVELBL");
     private static final long MERGED = FileHeader.magic("STAVEMRG");
 
-    private static final List<Long> TAGS = List.of(STAMP, LOSS, LOST_BLOB, MERGED);
+    private static final long DAMAGED_BLOB = FileHeader.magic("STAVEDBL");
+
+    private static final List<Long> TAGS = List.of(STAMP, LOSS, LOST_BLOB, MERGED, DAMAGED_BLOB);
 
     /** Leaves room for the other entries. Of more segments, the oldest have no stamp. */
     private static final int MAX_STAMPS = ManifestFormat.MAX_ORIGINS - 1000;
@@ -37,6 +39,7 @@ final class ManifestNotes {
         }
         add(LOST_BLOB, losses.blobs(), origins);
         add(MERGED, losses.merged(), origins);
+        add(DAMAGED_BLOB, manifest.damagedBlobs(), origins);
         for (ListedSegment segment : manifest.segments()) {
             if (segment.stamp() != Stamp.NONE) {
                 origins.add(new StoreId(STAMP, segment.id() << Integer.SIZE | Integer.toUnsignedLong(segment.stamp())));
@@ -82,6 +85,10 @@ final class ManifestNotes {
     LossRecord losses() {
         List<Long> marks = values(LOSS);
         return marks.isEmpty() ? LossRecord.NONE : new LossRecord(marks.get(0), values(LOST_BLOB), values(MERGED));
+    }
+
+    List<Long> damagedBlobs() {
+        return values(DAMAGED_BLOB);
     }
 
     List<ListedSegment> stamp(List<ListedSegment> segments) {

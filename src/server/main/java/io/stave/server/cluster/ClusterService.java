@@ -411,6 +411,11 @@ public final class ClusterService implements KeyValueService {
     }
 
     @Override
+    public void recheck(String file) {
+        home.member().replica().recheck(file);
+    }
+
+    @Override
     public CompletableFuture<CheckpointReport> checkpoint() {
         return home.read(Consistency.QUORUM, replica -> {
             CheckpointReport report = shards.map().isSharded() ? null : replica.checkpoint(root.resolve("checkpoint"));

@@ -16,6 +16,7 @@ import io.stave.server.cluster.ClusterService;
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.MemberState;
+import io.stave.server.service.ServiceException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.System.Logger;
@@ -132,7 +133,11 @@ final class ServerBackups implements BackupSource, AutoCloseable {
 
     @Override
     public void recheck(String file) {
-        LOG.log(Level.WARNING, "a backup has found damage in " + file);
+        try {
+            service.recheck(file);
+        } catch (ServiceException e) {
+            LOG.log(Level.WARNING, "cannot verify " + file + ", in which a backup has found damage: " + e.getMessage());
+        }
     }
 
     private @Nullable ClusterService shardedCluster() {

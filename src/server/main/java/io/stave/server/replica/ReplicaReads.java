@@ -338,6 +338,14 @@ abstract class ReplicaReads {
         return read(() -> ((SelectiveCheckpoints) store()).prepareCheckpoint());
     }
 
+    /** See {@link SelectiveCheckpoints#recheck}. */
+    public void recheck(String file) {
+        read(() -> {
+            ((SelectiveCheckpoints) store()).recheck(file);
+            return null;
+        });
+    }
+
     /** Takes a checkpoint like {@link Stave#checkpoint}, in a dedicated directory. */
     public CheckpointReport checkpoint(Path into) {
         return read(() -> RollingCheckpoint.take(store(), into));

@@ -205,6 +205,9 @@ public interface KeyValueService extends AutoCloseable {
      */
     CompletableFuture<CheckpointReport> checkpoint();
 
+    /** Verifies a file of the store, whose copy in the {@link #checkpoint} has turned out to be damaged. */
+    void recheck(String file);
+
     /** {@return whether requests are being served, and what to do if not} */
     StoreHealth health();
 

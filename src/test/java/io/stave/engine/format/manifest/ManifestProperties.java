@@ -207,7 +207,7 @@ class ManifestProperties {
                 List.of(2L, 3L),
                 later.segments().stream().map(ListedSegment::id).toList());
         assertTrue(later.segment(3).orElseThrow().isSealed());
-        assertTrue(later.segment(3).orElseThrow().withDamage().damaged());
+        assertTrue(later.segment(3).orElseThrow().withDamage(true).damaged());
         assertTrue(later.segment(4).isEmpty());
         assertEquals(SECRET, later.secret());
         assertEquals(STORE, later.storeId());

@@ -225,7 +225,10 @@ public final class BackupParticipant implements AutoCloseable {
     }
 
     private void recheck(StoredShard copied, String file) {
-        LOG.log(Level.WARNING, "a backup has found damage in " + file + " of shard " + copied.number());
+        LocalShard shard = shards.local(copied.number());
+        if (shard != null) {
+            shard.member().replica().recheck(file);
+        }
     }
 
     /** Copies a replica, including every write acknowledged before the call. */

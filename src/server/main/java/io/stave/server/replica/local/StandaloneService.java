@@ -404,6 +404,11 @@ public final class StandaloneService implements KeyValueService {
     }
 
     @Override
+    public void recheck(String file) {
+        replica.recheck(file);
+    }
+
+    @Override
     public StoreHealth health() {
         return replica.health();
     }
