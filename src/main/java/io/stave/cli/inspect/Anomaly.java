@@ -191,9 +191,11 @@ public record Anomaly(
             return unlisted(store, damage);
         }
         String recovery = hintGood
-                ? "the store opens normally from the hint; reading a damaged key fails, and merges skip the segment"
+                ? "the store opens normally from the hint; reading a damaged key fails, and merges skip the"
+                        + " segment until each such key has been put again or deleted"
                 : OPEN_FAILS;
-        String advice = "restore the file from a backup, or " + runRepair(store)
+        String advice = (hintGood ? "put the affected keys again or delete them, and merge. Otherwise " : "")
+                + "restore the file from a backup, or " + runRepair(store)
                 + ", which keeps all intact records and lists what is lost; also check the disk";
         return lost(damage, recovery, advice);
     }
@@ -233,7 +235,7 @@ public record Anomaly(
                 : runRepair(store) + ", which restores the damaged copy; also check the disk";
         if (inStore) {
             recovery += hintGood
-                    ? ". Merges skip the segment until it is repaired"
+                    ? ". A merge rewrites the segment unless it has lost a live value"
                     : ". The hint is unusable too, so opening the store fails until it is repaired";
         }
         return new Anomaly(

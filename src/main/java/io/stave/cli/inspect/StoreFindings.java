@@ -66,7 +66,8 @@ public record StoreFindings(
         long damaged = segments.stream().filter(Segment::damaged).count();
         return damaged == 0
                 ? null
-                : "A merge skips " + Units.counted(damaged, "damaged segment") + " until the store is repaired.";
+                : "A merge skips " + Units.counted(damaged, "damaged segment")
+                        + " until the affected keys are overwritten, deleted or repaired.";
     }
 
     /** Whether a segment's hint has passed every check so far; null if it has none. */

@@ -126,10 +126,9 @@ public final class DamageMonitor {
             return Worker.UNTIL_WOKEN;
         }
         try {
-            String suspect = suspects.peek();
+            String suspect = suspects.poll();
             if (suspect != null) {
                 Verdict unused = verify(suspect);
-                suspects.remove();
                 return 0;
             }
             save();

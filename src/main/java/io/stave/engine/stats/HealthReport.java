@@ -95,7 +95,7 @@ public final class HealthReport {
         if (!files.isEmpty()) {
             problems.add("Records in " + StoreFiles.describe(files) + " of " + store
                     + " are damaged; other keys can be read. Check the disk. 'stave verify' names the affected keys:"
-                    + " put them again or delete them, and the next merge removes the damage. If it names none, close"
+                    + " put them again or delete them, and the next merge removes the damage. Otherwise close"
                     + " the store and run 'stave repair'.");
         }
     }

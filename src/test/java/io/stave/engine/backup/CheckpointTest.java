@@ -327,7 +327,7 @@ class CheckpointTest extends CheckpointStores {
         List<ListedSegment> segments = ManifestFile.read(damaged).segments();
         ListedSegment last = segments.get(segments.size() - 1);
         byte[] bytes = damaged.content(SegmentNames.segment(last.id()));
-        bytes[(int) last.length() - 9] ^= 1;
+        bytes[(int) last.length() - 200] ^= 1; // in the last put, which is live
         damaged.damage(SegmentNames.segment(last.id()), bytes);
         try (Stave opened = open(damaged)) {
             CorruptionException corrupt =

@@ -196,8 +196,22 @@ class BackupCommandTest {
             BitRot.touch(damaged);
             create(data, target);
             assertTrue(err.toString().contains(damaged.getFileName() + " is damaged"), err.toString());
+            assertTrue(get(server, "/metrics").matches("(?s).*\nstave_damaged_segments\\S* 1.*"));
         }
         assertRestores(target, "precious");
+    }
+
+    @Test
+    void damageInAnOverwrittenValueBlocksNoBackup() throws IOException {
+        Path data = directory.resolve("data");
+        try (Server server = start(data)) {
+            put(server, "obsolete");
+            create(data, directory.resolve("first")); // later checkpoints keep this segment without reading it
+            put(server, "current");
+            BitRot.flip(data.resolve("store"), "obsolete");
+            create(data, directory.resolve("second"));
+        }
+        assertRestores(directory.resolve("second"), "current");
     }
 
     @Test
