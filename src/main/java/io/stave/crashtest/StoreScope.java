@@ -22,7 +22,7 @@ final class StoreScope {
     private static final Map<String, String> PATHS = Map.ofEntries(
             entry("Engine", "$0.storage.directory.path()"),
             entry("StoreCloser", "$0.storage.directory.path()"),
-            entry("backup.CheckpointTarget.fill", "$4.source.path()"),
+            entry("backup.CheckpointTarget.fill", "$5.source.path()"),
             entry("backup.Checkpoints", FIELD),
             entry("blob.Blobs", FIELD),
             entry("changes.ChangeCursor", "$0.store.blobs.directory.path()"),
