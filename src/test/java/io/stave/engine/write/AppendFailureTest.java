@@ -79,7 +79,8 @@ class AppendFailureTest {
     }
 
     /** Fails the next write to a segment, and only that one. */
-    private void failNextWrite(IOException failure) {
+    /** Returns whether the write has failed by now. */
+    private AtomicBoolean failNextWrite(IOException failure) {
         AtomicBoolean done = new AtomicBoolean();
         directory.rule((act, name, position, length) -> {
             // Ignore zero fills and preallocation, whose failures have no effect.
@@ -92,6 +93,7 @@ class AppendFailureTest {
                 throw failure;
             }
         });
+        return done;
     }
 
     @Test
@@ -259,7 +261,7 @@ class AppendFailureTest {
     @Test
     void oneFailureDoesNotFailAllLaterWrites() throws Exception {
         for (int round = 0; round < 20; round++) {
-            failNextWrite(full());
+            AtomicBoolean injected = failNextWrite(full());
             AtomicInteger failures = new AtomicInteger();
             List<Background<Boolean>> writers = new ArrayList<>();
             for (int t = 0; t < 6; t++) {
@@ -278,7 +280,7 @@ class AppendFailureTest {
             for (Background<Boolean> writer : writers) {
                 writer.join();
             }
-            assertTrue(failures.get() >= 1);
+            assertTrue(injected.get()); // no caller need see it, since writes that fail together are repeated
             assertTrue(failures.get() <= writers.size(), failures + " writes failed");
         }
     }
