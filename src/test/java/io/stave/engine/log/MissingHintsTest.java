@@ -33,7 +33,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ForkJoinTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -161,7 +160,7 @@ class MissingHintsTest {
         Gate gate = directory.hold(FileOp.CREATE, MissingHintsTest::isTemporaryHint);
         Stave store = open(directory);
         gate.awaitArrivals(1);
-        Background<Boolean> close = Background.start(store::close).awaitParkedOn(ForkJoinTask.class);
+        Background<Boolean> close = Background.start(store::close).awaitWaitingIn(Sealer.class);
         directory.open(gate);
         assertTrue(close.join());
         assertEquals(List.of(), disk.leaks());
