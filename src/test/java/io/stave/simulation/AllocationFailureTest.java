@@ -8,6 +8,7 @@ import io.stave.simulation.SimulatedHeap.Fault;
 import io.stave.simulation.SimulatedHeap.Kind;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(QuietLog.class)
 class AllocationFailureTest {
 
+    private static final int SEEDED_FAULTS = 30;
     private static final ClassLoader LOADER = new AllocationLoader();
 
     @Test
@@ -39,7 +41,10 @@ class AllocationFailureTest {
         sweep(Phase.CLOSE, "StoreCloser|Storage|Reclaimer");
     }
 
-    /** An ordinary run tries only the sites whose names start with a match of {@code usualSites}. */
+    /**
+     * An ordinary run tries the sites whose names start with a match of {@code usualSites}, and some others that the
+     * seed chooses.
+     */
     @SuppressWarnings("unchecked")
     private static void sweep(Phase phase, String usualSites) throws Exception {
         String sites = System.getProperty("stave.test.sites", System.getProperty("proof") == null ? usualSites : "");
@@ -56,7 +61,13 @@ class AllocationFailureTest {
             Simulation.initializeSharedState();
             run(phase, Fault.NONE); // initializes classes and caches
             List<Fault> faults = new ArrayList<>();
-            run(phase, Fault.NONE).counts.forEach((site, count) -> {
+            Map<String, Integer> counts = run(phase, Fault.NONE).counts;
+            Dice dice = new Dice(StoreSimulationTest.FRESH_SEED);
+            for (int i = 0; i < SEEDED_FAULTS; i++) {
+                String site = dice.among(List.copyOf(counts.keySet()));
+                faults.add(new Fault(site, dice.upTo(counts.get(site)), dice.of(Kind.values())));
+            }
+            counts.forEach((site, count) -> {
                 if (site.matches("(" + sites + ").*")) {
                     IntStream.of(1, count).distinct().forEach(n -> faults.add(new Fault(site, n, Kind.FULL)));
                     faults.add(new Fault(site, Math.min(2, count), Kind.ONCE));

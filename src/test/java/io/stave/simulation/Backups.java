@@ -55,27 +55,33 @@ final class Backups {
         this.run = run;
     }
 
+    boolean anyPending() {
+        return !pending.isEmpty();
+    }
+
     void checkpoint(Dice dice) {
         boolean updates = previous != null && (dice.oneIn(2) || lastCopies.containsKey(previous));
-        SimulatedDirectory target = updates ? previous : new SimulatedDirectory();
-        previous = null;
         if (updates && dice.oneIn(4)) {
-            crashWhileUpdating(target, dice);
+            crashWhileUpdating(dice);
             return;
         }
+        SimulatedDirectory target = updates ? previous : new SimulatedDirectory();
+        previous = null;
         CheckpointOptions options =
                 CheckpointOptions.defaults().verify(dice.oneIn(2)).link(dice.oneIn(2));
         boolean waits = !dice.oneIn(3);
         run.log((waits ? "checkpoint " : "checkpointAsync ") + options + (updates ? " into the last one" : ""));
         ProcessDirectory access = run.host.access(target);
         CompletableFuture<CheckpointReport> report = waits
-                ? CompletableFuture.completedFuture(StoreInternals.checkpoint(run.store(), access, options))
-                : StoreInternals.checkpointAsync(run.store(), access, options);
+                ? CompletableFuture.completedFuture(StoreInternals.checkpoint(run.host.store(), access, options))
+                : StoreInternals.checkpointAsync(run.host.store(), access, options);
         pending.add(new Pending(report, target, run.history.current(), run.history.lastVersion()));
     }
 
     /** A failure of the destination leaves the old checkpoint or the new one, and does not affect the store. */
-    private void crashWhileUpdating(SimulatedDirectory target, Dice dice) {
+    void crashWhileUpdating(Dice dice) {
+        SimulatedDirectory target = previous;
+        previous = null;
         Value[] old = backups.get(backups.size() - 1).state;
         ProcessDirectory access = run.host.access(target);
         int calls = dice.upTo(200);
@@ -83,7 +89,7 @@ final class Backups {
         access.dieAfter(calls);
         try {
             StoreInternals.checkpoint(
-                    run.store(), access, CheckpointOptions.defaults().link(dice.oneIn(2)));
+                    run.host.store(), access, CheckpointOptions.defaults().link(dice.oneIn(2)));
         } catch (StoreIOException e) {
             if (!access.isDead()) {
                 throw e;
@@ -93,8 +99,9 @@ final class Backups {
         long from = run.millis();
         SimulatedDirectory files = target.afterCrash(CrashState.random(dice.seed()));
         Observation seen = read("an interrupted checkpoint", files);
-        if (!seen.fits(Window.of(old, from, run.millis()))) {
-            seen.check(Window.of(run.history.current(), from, run.millis()));
+        boolean isOld = seen.fits(Window.of(old, from, run.millis()));
+        run.compare(Check.INTERRUPTED_BACKUP, seen, Window.of(isOld ? old : run.history.current(), from, run.millis()));
+        if (!isOld) {
             checkPreserved(target, files);
         }
     }
@@ -129,6 +136,15 @@ final class Backups {
         assertTrue(report.version() >= taken.version, "a checkpoint lacks an acknowledged write");
         run.reachIf(report.kept() > 0, Milestone.CHECKPOINT_UPDATED);
         SimulatedDirectory files = taken.target.afterCrash(CrashState.syncedOnly());
+        run.ledger.make(Check.BACKUP_IDENTITY, () -> store(report, files));
+        checkPreserved(taken.target, files);
+        Backup backup = new Backup(report, taken.state);
+        verify(backup);
+        backups.add(backup);
+        previous = taken.target;
+    }
+
+    private void store(CheckpointReport report, SimulatedDirectory files) {
         for (CheckpointFile file : report.files()) {
             byte[] content = Disks.read(files, file.name());
             assertEquals(file.length(), content.length, file.name());
@@ -143,9 +159,6 @@ final class Backups {
                         () -> file.name() + " has a new identity");
             }
         }
-        checkPreserved(taken.target, files);
-        backups.add(new Backup(report, taken.state));
-        previous = taken.target;
     }
 
     private static ByteBuffer trimmed(byte[] content) {
@@ -164,15 +177,17 @@ final class Backups {
         return files;
     }
 
-    /** Reads a backup in place. */
+    /** Reads an earlier backup again, whose files later uploads may have shared. */
     void verify(Dice dice) {
-        if (backups.isEmpty()) {
-            return;
+        if (!backups.isEmpty()) {
+            verify(dice.among(backups));
         }
-        Backup backup = dice.among(backups);
+    }
+
+    private void verify(Backup backup) {
         long from = run.millis();
-        read("the backup of v" + backup.report.version(), download(backup))
-                .check(Window.of(backup.state, from, run.millis()));
+        Observation seen = read("the backup of v" + backup.report.version(), download(backup));
+        run.compare(Check.BACKUP, seen, Window.of(backup.state, from, run.millis()));
     }
 
     /** Continues on a store that is made from a backup. */
@@ -214,10 +229,14 @@ final class Backups {
 
     private void continueOn(SimulatedDirectory files, Value[] state, Dice dice) {
         run.history.restart(state);
-        previous = null;
+        chooseNewDirectory();
         run.host.replaceDisk(files);
         run.host.open(dice);
         run.check(store -> run.reads.all("read all", store));
+    }
+
+    void chooseNewDirectory() {
+        previous = null;
     }
 
     /** Notes whether the last checkpoint has a value that a repair has lost, before the model adopts the loss. */
@@ -238,10 +257,12 @@ final class Backups {
         Value[] saved = lastCopies.remove(target);
         if (saved != null) {
             List<SimulatedDirectory> preserved = updated.subdirectories();
-            assertFalse(preserved.isEmpty(), "an update has deleted the last copy of a lost value");
-            long from = run.millis();
-            read("the checkpoint from before the repair", preserved.get(preserved.size() - 1))
-                    .check(Window.of(saved, from, run.millis()));
+            run.ledger.make(Check.PRESERVED_BACKUP, () -> {
+                assertFalse(preserved.isEmpty(), "an update has deleted the last copy of a lost value");
+                long from = run.millis();
+                read("the checkpoint from before the repair", preserved.get(preserved.size() - 1))
+                        .check(Window.of(saved, from, run.millis()));
+            });
             run.reach(Milestone.CHECKPOINT_PRESERVED);
         }
     }

@@ -11,6 +11,8 @@ final class Campaign {
 
     private static final boolean SHRINKS = !"false".equals(System.getProperty("stave.simulation.shrink"));
 
+    final Ledger ledger = new Ledger();
+
     private final Set<Milestone> reached = EnumSet.noneOf(Milestone.class);
     private final Set<Operation> operations = EnumSet.noneOf(Operation.class);
     private final long started = System.nanoTime();
@@ -29,6 +31,7 @@ final class Campaign {
             throw (SHRINKS ? failure.shrink() : failure).toError();
         }
         reached.addAll(result.reached());
+        ledger.add(result.ledger());
         scenario.steps().forEach(step -> operations.add(step.operation()));
         runs++;
         calls += result.calls();
@@ -39,11 +42,13 @@ final class Campaign {
         return TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - started);
     }
 
-    /** The milestones that no run has reached, and the operations that none has included. */
+    /** The milestones that no run has reached, the operations that none has included, and the rare checks. */
     List<Enum<?>> missing() {
-        return Stream.<Enum<?>>concat(
+        return Stream.<Stream<? extends Enum<?>>>of(
+                        ledger.rare().stream(),
                         Stream.of(Milestone.values()).filter(milestone -> !reached.contains(milestone)),
                         Stream.of(Operation.values()).filter(operation -> !operations.contains(operation)))
+                .<Enum<?>>flatMap(kinds -> kinds)
                 .toList();
     }
 

@@ -88,12 +88,15 @@ record Configuration(
                 MergePolicy.manual(),
                 MergePolicy.automatic(),
                 MergePolicy.automatic().deadRatio(0.1).smallSegments(2),
-                MergePolicy.automatic().deadBytes(16 << 10).bytesPerSecond(1 << 20));
+                dice.of(
+                        MergePolicy.automatic().deadBytes(16 << 10).bytesPerSecond(1 << 20),
+                        MergePolicy.automatic().segmentDeadRatio(0.2).segmentDeadBytes(2 << 10)));
         return plainOptions()
                 .durability(durability(dice))
                 .segmentLength(dice.of(4 << 10, 4 << 10, 16 << 10, dice.of(64 << 10, 256 << 10)))
                 .compression(content == Content.COMPRESSIBLE && dice.oneIn(2) ? Compression.ZSTD : Compression.NONE)
                 .mergePolicy(policy)
+                .warmUp(!dice.oneIn(8))
                 .asyncBytes(64 << 10)
                 .snapshotBytes(dice.oneIn(2) || (keys > 1000 && !dice.oneIn(4)) ? 64 << 10 : 64 << 20)
                 .blobThreshold(dice.oneIn(3) ? 512 : 32 << 10)

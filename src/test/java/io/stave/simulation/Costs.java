@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.SegmentStats;
@@ -52,10 +53,15 @@ final class Costs {
         long seeks = readsToSeek(run.store().stats());
         long second = run.hardware.readsOf(size);
         long allowed = first / 2 + Math.max(seeks, readsToSeek(run.store().stats()));
-        if (counted && run.host.isUndisturbed() && effect.end() - effect.first() <= 8) {
-            assertTrue(
-                    second <= allowed, () -> "a size takes " + second + " reads again, after " + first + " at first");
-        }
+        String reason = !counted
+                ? "a size that is not kept"
+                : effect.end() - effect.first() > 8 ? "a large drop" : run.host.faults.disturbance();
+        run.ledger.makeUnless(
+                reason,
+                Check.SIZE_COST,
+                () -> assertTrue(
+                        second <= allowed,
+                        () -> "a size takes " + second + " reads again, after " + first + " at first"));
     }
 
     /** A process that only gets a key must close without searching the segments. */
@@ -64,13 +70,16 @@ final class Costs {
         run.host.restartIfNeeded(dice);
         run.check(store -> run.reads.get(store, run.anyKey(dice)));
         Stats stats = run.store().stats();
-        boolean idle = run.host.isUndisturbed()
-                && stats.unfinishedDrops() == 0
-                && !run.host.options().mergePolicy().isAutomatic();
+        boolean hasWork =
+                stats.unfinishedDrops() > 0 || run.host.options().mergePolicy().isAutomatic();
+        String reason = hasWork ? "background work" : run.host.faults.disturbance();
         long reads = run.hardware.readsOf(() -> run.host.close(dice));
-        assertTrue(
-                !idle || reads <= READS_PER_CLOSE,
-                () -> "a close takes " + reads + " reads, although nothing was written");
+        run.ledger.makeUnless(
+                reason,
+                Check.CLOSE_COST,
+                () -> assertTrue(
+                        reads <= READS_PER_CLOSE,
+                        () -> "a close takes " + reads + " reads, although nothing was written"));
         run.host.open(dice);
     }
 
@@ -81,11 +90,24 @@ final class Costs {
         boolean indexes = index.fillMisses() < SCANS
                 && index.memory().limit() > 1 << 20
                 && run.configuration.expiringPercent() == 0;
-        // Each fill may take only a multiple of the time that the scans have lost.
-        for (int round = 1; scan(run, dice) >= SCANS / 4 && indexes && run.host.isUndisturbed(); round++) {
-            assertTrue(round < MAX_ROUNDS, "scans keep missing the range index");
-            run.idle(Duration.ofSeconds(1));
-        }
+        int misses = scan(run, dice);
+        run.ledger.makeUnless(indexes ? run.host.faults.disturbance() : "no index", Check.SCAN_COST, () -> {
+            // Each fill may take only a multiple of the time that the scans have lost.
+            for (int round = 1, left = misses; left >= SCANS / 4 && run.host.faults.disturbance() == null; round++) {
+                assertTrue(round < MAX_ROUNDS, "scans keep missing the range index");
+                run.idle(Duration.ofSeconds(1));
+                left = scan(run, dice);
+            }
+        });
+    }
+
+    /** A large value whose condition has failed already is not written to the disk. */
+    static void knownConflict(Simulation run, Dice dice) {
+        Effect.Put put =
+                run.workload.put(run.anyKey(dice), new byte[run.host.options().blobThreshold() + 1], Value.NO_EXPIRY);
+        long before = run.hardware.blobsCreated();
+        Writes.make(run, dice, writes -> writes.compareAndSet(put, Long.MAX_VALUE - 1));
+        run.ledger.make(Check.BLOB_COST, () -> assertEquals(before, run.hardware.blobsCreated(), "blobs created"));
     }
 
     /** Returns the number of scans that have read a file. */

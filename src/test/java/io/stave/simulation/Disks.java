@@ -5,6 +5,7 @@ import io.stave.engine.io.WritableFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.List;
 
 /** Access to simulated files from outside any process. No fault may be pending. */
@@ -26,6 +27,17 @@ final class Disks {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** Returns the first offset of these bytes in a file, or -1. */
+    static int indexOf(SimulatedDirectory disk, String name, byte[] part) {
+        byte[] content = read(disk, name);
+        for (int i = 0; i + part.length <= content.length; i++) {
+            if (Arrays.equals(content, i, i + part.length, part, 0, part.length)) {
+                return i;
+            }
+        }
+        return -1;
     }
 
     static void delete(SimulatedDirectory disk, String name) {

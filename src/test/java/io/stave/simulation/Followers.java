@@ -10,6 +10,7 @@ import io.stave.CorruptionException;
 import io.stave.Entry;
 import io.stave.ReadView;
 import io.stave.Snapshot;
+import io.stave.StoreIOException;
 import io.stave.simulation.KeyUniverse.Span;
 import io.stave.simulation.Observation.Found;
 import java.time.Duration;
@@ -67,8 +68,8 @@ final class Followers {
             }
         }
         Window now = Window.of(run.history.current(), run.millis(), run.millis());
-        IntStream.range(0, run.keys.count())
-                .forEach(key -> assertTrue(keys.contains(key) || now.mayBeAbsent(key), "no put of key " + key));
+        run.ledger.make(Check.FEED_OF_PUTS, () -> IntStream.range(0, run.keys.count())
+                .forEach(key -> assertTrue(keys.contains(key) || now.mayBeAbsent(key), "no put of key " + key)));
     }
 
     /** The store is idle and has finished its drops, so each must reach its last write. */
@@ -77,7 +78,11 @@ final class Followers {
             if (!follower.follow(Integer.MAX_VALUE, dice)) {
                 follower.follow(Integer.MAX_VALUE, dice);
             }
-            assertTrue(follower.version >= run.history.lastVersion(), () -> follower + " lags behind an idle writer");
+            run.ledger.make(
+                    Check.CATCH_UP,
+                    () -> assertTrue(
+                            follower.version >= run.history.lastVersion(),
+                            () -> follower + " lags behind an idle writer"));
             follower.compare();
         }
     }
@@ -113,32 +118,46 @@ final class Followers {
                 }
                 Duration wait = dice.of(Duration.ZERO, Duration.ofMillis(1));
                 for (int i = 0; i < limit && next(wait); i++) {}
+                run.ledger.make(Check.CHANGES_KEPT, () -> {});
                 return true;
             } catch (ChangesLostException e) {
                 run.log("it must start again");
                 run.reach(Milestone.CHANGES_LOST);
-                assertTrue(
-                        !run.configuration.keepsChanges()
-                                || !run.host.isSpaceAmple()
-                                || run.includes(Operation.IO_ERROR)
-                                || disruptions != run.host.disruptions(),
-                        e::toString);
+                run.ledger.failed(Check.CHANGES_KEPT, whyChangesAreLost(), e.toString(), e);
                 pause();
                 token = null;
                 return false;
             } catch (CorruptionException e) {
                 // A writer that has stopped appends no sync marker, so its readers cannot learn why a blob is gone.
-                if (!usesReader || !run.host.needsRestart() || !Host.isMissingBlob(e)) {
+                if (usesReader && run.host.needsRestart() && Faults.isMissingBlob(e)) {
+                    run.ledger.failed(Check.NO_EXCEPTION, "a killed or stopped store", e.toString(), e);
+                } else {
                     run.host.excuse(e);
                 }
                 pause();
                 token = null; // the cursor has skipped that change
+                return false;
+            } catch (StoreIOException e) {
+                if (!usesReader || !ReaderProcess.isOutdated(e)) {
+                    throw e;
+                }
+                run.reader.excuseOutdated(e, run.reader.store().version());
                 return false;
             } finally {
                 if (run.host.needsRestart()) {
                     run.host.tokensMayBeStale();
                 }
             }
+        }
+
+        private @Nullable String whyChangesAreLost() {
+            if (!run.configuration.keepsChanges()) {
+                return "no retention";
+            } else if (disruptions != run.host.disruptions()) {
+                return "a lost write or another directory";
+            }
+            // The store gives up retention while it cannot tell that it has space.
+            return run.includes(Operation.IO_ERROR) ? "an I/O error" : run.host.faults.shortage();
         }
 
         private Changes feed() {
@@ -216,7 +235,7 @@ final class Followers {
                     seen.key(key, expired ? null : found);
                 }
             }
-            run.history.check(seen, version, now, now);
+            run.compare(Check.FOLLOWER, seen, version, now, now);
         }
 
         void pause() {

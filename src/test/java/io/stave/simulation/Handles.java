@@ -82,7 +82,7 @@ final class Handles {
         Observation seen = run.reads.any("handle " + one.version, one.handle, key, dice);
         run.log(seen.toString());
         Value[] state = one.write.withOwn(one.start.states().get(0), one.write.effects.size());
-        seen.check(Window.of(state, one.start.fromMillis(), one.start.toMillis()));
+        run.compare(Check.HANDLE, seen, Window.of(state, one.start.fromMillis(), one.start.toMillis()));
         if (one.isolation == Isolation.SERIALIZABLE) {
             one.write.read(seen);
             one.touched.or(seen.keys());
@@ -108,7 +108,9 @@ final class Handles {
         });
         if (one.write.failure instanceof TransactionConflictException) {
             run.reach(Milestone.HANDLE_CONFLICT);
-            assertTrue(contended, "a conflict, although nothing near its keys has changed");
+            run.ledger.make(
+                    Check.HANDLE,
+                    () -> assertTrue(contended, "a conflict, although nothing near its keys has changed"));
         } else if (one.write.failure == null && one.write.last != 0 && one.isolation == Isolation.SNAPSHOT) {
             one.write.effects.stream()
                     .filter(effect -> !(effect instanceof Effect.Drop))

@@ -19,6 +19,7 @@ final class Hardware {
     private long trace;
     private @Nullable Thread measured;
     private long reads;
+    private long blobsCreated;
 
     Hardware(Simulation run) {
         this.run = run;
@@ -32,6 +33,7 @@ final class Hardware {
         if (call == Call.READ) {
             countRead();
         }
+        blobsCreated += call == Call.CREATE && name.endsWith(".blob") ? 1 : 0;
         boolean syncs = call == Call.FORCE || call == Call.FORCE_NAMES;
         if (syncs) {
             scheduler.sleep(configuration.fsyncNanos() / 2 + scheduler.nextInt(configuration.fsyncNanos()));
@@ -67,6 +69,10 @@ final class Hardware {
 
     boolean lendsMappings() {
         return configuration.lendsMappings();
+    }
+
+    long blobsCreated() {
+        return blobsCreated;
     }
 
     /** A hash of all file operations so far, and of their times. */

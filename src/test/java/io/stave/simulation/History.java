@@ -84,14 +84,6 @@ final class History {
         return commits.floorEntry(version).getValue().state;
     }
 
-    /** Checks what a view with this version has shown. */
-    void check(Observation seen, long version, long fromMillis, long toMillis) {
-        Value[] state = at(version);
-        if (state != null) {
-            seen.check(Window.of(state, fromMillis, toMillis));
-        }
-    }
-
     /** The last version of the write that has this one, or 0 if there is none. */
     long endOfCommit(long version) {
         Map.Entry<Long, Commit> commit = commits.ceilingEntry(version);

@@ -1,9 +1,8 @@
 package io.stave.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 
-import io.stave.CorruptionException;
 import io.stave.MergeReport;
 import io.stave.Options;
 import io.stave.ReadOnlyStave;
@@ -11,10 +10,8 @@ import io.stave.SnapshotOverflowException;
 import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.StaveException;
-import io.stave.StoreClosedException;
 import io.stave.StoreFailedException;
 import io.stave.StoreFullException;
-import io.stave.StoreIOException;
 import io.stave.StoreListener;
 import io.stave.TransactionConflictException;
 import io.stave.engine.Engine;
@@ -24,8 +21,6 @@ import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.Scheduler;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.CrashState;
-import io.stave.engine.io.Fault;
-import io.stave.engine.io.Fault.Call;
 import io.stave.engine.io.SimulatedDirectory;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -36,6 +31,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The machine of the writing process: its disk, the faults that strike it, and the store's opens and closes. */
 final class Host implements StoreListener {
+
+    final Faults faults;
 
     private final Simulation run;
     private final Scheduler timer = new Scheduler(task -> {
@@ -53,16 +50,12 @@ final class Host implements StoreListener {
     private boolean closing;
     private boolean powerFails;
 
-    /** Whether another program takes the free space, or has since the store was opened. */
-    private boolean crowded;
-
-    private boolean damaged;
-
     /** Counts the events after which a follower may have to start again. */
     private int disruptions;
 
     Host(Simulation run) {
         this.run = run;
+        this.faults = new Faults(run, this);
         this.volumeBytes = run.configuration.volumeBytes();
         this.disk.capacity(volumeBytes);
         if (run.configuration.windows()) {
@@ -81,6 +74,10 @@ final class Host implements StoreListener {
 
     EngineSettings settings() {
         return settings;
+    }
+
+    ProcessDirectory process() {
+        return process;
     }
 
     SimulatedDirectory disk() {
@@ -131,27 +128,11 @@ final class Host implements StoreListener {
         process.dieAfter(calls);
     }
 
-    void failSoon(Dice dice) {
-        Fault fault = dice.of(
-                Fault.EIO,
-                Fault.EIO.on(Call.READ, Call.OPEN, Call.MAP),
-                Fault.EIO.on(Call.FORCE, Call.FORCE_NAMES),
-                Fault.EIO.on(Call.CREATE, Call.RENAME, Call.DELETE),
-                Fault.EIO_LATE,
-                Fault.ENOSPC,
-                Fault.SHORT_WRITE);
-        int calls = dice.upTo(60);
-        for (int i = dice.oneIn(4) ? dice.upTo(30) : 1; i > 0; i--) {
-            disk.failAt(calls + i - 1, fault);
-        }
-        run.log(fault + " at call " + calls);
-    }
-
     void crowd(Dice dice) {
         int left = dice.upTo(200_000) - 1;
         run.log("another program leaves " + left + " bytes free");
         disk.capacity(Math.min(volumeBytes, disk.used() + left));
-        crowded = true;
+        faults.crowded();
         disruptions++;
     }
 
@@ -174,18 +155,12 @@ final class Host implements StoreListener {
         powerFails &= process.isDead();
     }
 
-    /** Records that a read may have met a damaged record, which the store remembers until it is closed. */
-    void recordWasDamaged() {
-        damaged = true;
+    boolean hasSmallDisk() {
+        return volumeBytes != Configuration.LARGE_VOLUME;
     }
 
-    /** Whether nothing has gone wrong since the open that could delay the store's work. */
-    boolean isUndisturbed() {
-        return disk.failures() == 0 && !process.isDead() && !crowded && !damaged && !stopped;
-    }
-
-    boolean isSpaceAmple() {
-        return volumeBytes == Configuration.LARGE_VOLUME && !crowded;
+    boolean isClosing() {
+        return closing;
     }
 
     boolean needsRestart() {
@@ -198,39 +173,10 @@ final class Host implements StoreListener {
 
     /** Fails unless a fault explains the exception. */
     void excuse(StaveException e) {
-        boolean failing = disk.failures() > 0 || process.isDead();
-        boolean excused;
-        if (e instanceof StoreFullException) {
-            run.reach(Milestone.FULL_DISK);
-            excused = failing || !isSpaceAmple();
-        } else if (e instanceof CorruptionException) {
-            excused = damaged || isBlobOfLapsedValue(e);
-        } else if (e instanceof SnapshotOverflowException) {
-            run.reach(Milestone.SNAPSHOT_OVERFLOW);
-            excused = hasSmallSnapshots();
-        } else if (e instanceof StoreClosedException) {
-            excused = closing;
-        } else if (e instanceof StoreIOException) {
-            excused = failing || isBlobOfLapsedValue(e) || e.getMessage().contains("Refresh it and read again");
-        } else {
-            excused = failing && e instanceof StoreFailedException;
-        }
-        if (!excused) {
-            throw new AssertionError("no fault explains " + e, e);
-        }
+        run.ledger.failed(Check.NO_EXCEPTION, faults.explain(e), "no fault explains " + e, e);
+        run.reachIf(e instanceof StoreFullException, Milestone.FULL_DISK);
+        run.reachIf(e instanceof SnapshotOverflowException, Milestone.SNAPSHOT_OVERFLOW);
         stopped |= e instanceof StoreFailedException;
-    }
-
-    /** The record of an expired blob is back with the clock, if its tombstone had no room or was damaged. */
-    private boolean isBlobOfLapsedValue(StaveException e) {
-        return run.history.latestMillis() > 0
-                && (!isSpaceAmple() || run.includes(Operation.CROWDED_DISK) || run.hasReached(Milestone.REPAIRED))
-                && run.configuration.expiringPercent() > 0
-                && isMissingBlob(e);
-    }
-
-    static boolean isMissingBlob(StaveException e) {
-        return e.getMessage().matches(".*\\.blob( is missing|: no such file).*");
     }
 
     /** Records a write that has thrown. */
@@ -250,7 +196,7 @@ final class Host implements StoreListener {
     @Override
     public void stopped(StoreFailedException failure) {
         stopped = true;
-        if (disk.failures() == 0 && !process.isDead()) {
+        if (faults.explain(failure) == null) {
             run.scheduler.fail(new AssertionError("the store has stopped without a fault", failure));
         }
     }
@@ -275,6 +221,12 @@ final class Host implements StoreListener {
         open(dice);
     }
 
+    /** A clean close, and an open that no fault strikes. */
+    void restartWithoutFaults(Dice dice) {
+        close(dice);
+        open(dice, false);
+    }
+
     /** Kills the process now. */
     void kill() {
         run.log("kill the process");
@@ -291,7 +243,7 @@ final class Host implements StoreListener {
         if (!closing) {
             noteMilestones(store().peekStats());
         }
-        boolean clean = run.tolerating(store()::close) && !needsRestart();
+        boolean clean = run.tolerating(run.store()::close) && !needsRestart();
         store = null;
         closeViews();
         run.backups.collect();
@@ -337,7 +289,7 @@ final class Host implements StoreListener {
     }
 
     private void endProcess(Dice dice) {
-        assertEquals(List.of(), process.held(), "what a closed store still holds");
+        run.ledger.make(Check.LEAKS, () -> assertEquals(List.of(), process.held(), "what a closed store still holds"));
         // A failed fsync leaves pages that look clean, until the machine restarts.
         if ((powerFails && process.isDead()) || disk.failures() > 0) {
             CrashState state =
@@ -350,7 +302,7 @@ final class Host implements StoreListener {
         closing = false;
         powerFails = false;
         stopped = false;
-        damaged = false;
+        faults.processEnded();
     }
 
     /**
@@ -377,36 +329,41 @@ final class Host implements StoreListener {
 
     /** Opens the store, which may crash or fail again, and learns which writes have survived. */
     void open(Dice dice) {
+        open(dice, true);
+    }
+
+    private void open(Dice dice, boolean mayFail) {
         if (settings == EngineSettings.DEFAULT || dice.oneIn(3)) {
             options = run.configuration.options(dice).listener(this);
             settings = run.configuration.settings(dice, timer);
         }
-        if (run.includes(Operation.CLOCK_JUMP) && dice.oneIn(2)) {
+        if (mayFail && run.includes(Operation.CLOCK_JUMP) && dice.oneIn(2)) {
             shiftClock(dice);
         }
-        for (boolean first = true; store == null; first = false) {
+        for (boolean first = mayFail; store == null; first = false) {
             if (first && run.includes(Operation.POWER_CUT) && dice.oneIn(6)) {
                 crashSoon(dice, true);
             } else if (first && run.includes(Operation.IO_ERROR) && dice.oneIn(6)) {
-                failSoon(dice);
+                faults.failSoon(dice);
             }
             SimulatedDirectory before = copy();
             run.log("open with " + Configuration.describe(options, settings));
             try {
-                store = Engine.open(process, options, settings);
+                boolean exists = !Disks.list(before, ManifestFile.NAME).isEmpty();
+                store = Engine.open(process, options.createIfMissing(!exists || dice.oneIn(2)), settings);
                 StoreInternals.onCommit(store, run.commits);
                 new Survivors(run, before, inDoubt).enter();
             } catch (StaveException e) {
                 excuse(e);
-                assertFalse(isUndisturbed(), () -> "cannot open a store that has filled its own disk: " + e);
+                assertNotNull(faults.disturbance(), () -> "cannot open a store that has filled its own disk: " + e);
                 run.reach(Milestone.FAILED_OPEN);
                 heal();
                 endProcess(dice);
             }
         }
         inDoubt.clear();
-        disruptions += crowded ? 1 : 0;
-        crowded &= disk.used() + disk.free() < volumeBytes;
+        disruptions += faults.isCrowded() ? 1 : 0;
+        faults.opened(disk.used() + disk.free() < volumeBytes);
     }
 
     /** Ends all threads, whatever state the run is in. */

@@ -22,45 +22,54 @@ import java.util.stream.Stream;
 /** Runs the commands that inspect a store on a copy of its files, and compares their reports with the model. */
 final class Inspectors {
 
-    private final Path directory;
-    private boolean comparedHints;
+    /** The fields of an anomaly in the JSON of {@code stave verify}. */
+    private static final Pattern ANOMALY =
+            Pattern.compile("\"severity\" *: *\"([\\w-]+)\",\\s*\"file\" *: *\"([^\"]+)\"");
 
-    private Inspectors(Path directory) {
+    private final Simulation run;
+    private final Path directory;
+
+    private Inspectors(Simulation run, Path directory) {
+        this.run = run;
         this.directory = directory;
     }
 
-    /** The commands read the system clock, so a run with expiry is left to {@link Promises#readOnlyReports}. */
     static void check(Simulation run) {
-        if (run.configuration.expiringPercent() > 0) {
-            return;
-        }
         run.promises.makeDurable();
         run.log("stave verify, info and hint show");
         SimulatedDirectory files = run.host.copy();
-        long keys = Stream.of(run.history.current()).filter(Objects::nonNull).count();
         // On a thread that is not controlled, since real files have real threads. The simulation stands still.
+        Throwable[] failure = new Throwable[1];
         try {
-            boolean[] compared = {false};
             Background.start(() -> {
-                        compared[0] = inspect(files, keys);
+                        try {
+                            inspect(run, files);
+                        } catch (AssertionError e) {
+                            failure[0] = e;
+                        }
                     })
                     .join();
-            run.reachIf(compared[0], Milestone.HINTS_COMPARED);
         } catch (Exception e) {
             throw new AssertionError(e);
         }
+        if (failure[0] instanceof AssertionError error) {
+            throw error;
+        }
     }
 
-    /** Returns whether {@code hint show} has printed any live bytes. */
-    private static boolean inspect(SimulatedDirectory files, long keys) throws IOException {
+    private static void inspect(Simulation run, SimulatedDirectory files) throws IOException {
         Path directory = Files.createTempDirectory("stave-simulation");
         try {
             for (String name : files.list()) {
                 Files.write(directory.resolve(name), files.content(name));
             }
-            Inspectors inspectors = new Inspectors(directory);
-            inspectors.compare(keys);
-            return inspectors.comparedHints;
+            Inspectors inspectors = new Inspectors(run, directory);
+            run.ledger.make(Check.COMMAND_VERIFY, inspectors::verify);
+            // The commands read the system clock, so expiry is left to Promises.readOnlyReports.
+            run.ledger.makeUnless(
+                    run.configuration.expiringPercent() > 0 ? "expiry" : null,
+                    Check.COMMAND_REPORTS,
+                    inspectors::compare);
         } finally {
             for (String name : files.list()) {
                 Files.deleteIfExists(directory.resolve(name));
@@ -69,9 +78,26 @@ final class Inspectors {
         }
     }
 
-    private void compare(long keys) {
-        CommandResult verified = CommandResult.of("verify", directory);
-        assertTrue(verified.code() == 0 || verified.out().contains("hint"), verified::toString);
+    /** Each anomaly is harmless, or names a file that the simulation has damaged. */
+    private void verify() {
+        CommandResult result = CommandResult.of("verify", directory, "--json");
+        List<String> damaged = ANOMALY.matcher(result.out())
+                .results()
+                .filter(anomaly -> !anomaly.group(1).equalsIgnoreCase("harmless"))
+                .map(anomaly -> anomaly.group(2))
+                .toList();
+        assertEquals(damaged.isEmpty() ? 0 : 3, result.code(), result::toString);
+        for (String file : damaged) {
+            // By the system clock no value has expired, so their blobs seem to be missing.
+            boolean expired = file.endsWith(".blob")
+                    && run.configuration.expiringPercent() > 0
+                    && !Files.exists(directory.resolve(file));
+            assertTrue(expired || run.repairs.hasDamagedCache(file), result::toString);
+        }
+    }
+
+    private void compare() {
+        long keys = Stream.of(run.history.current()).filter(Objects::nonNull).count();
         String info = CommandResult.of("info", directory, "--json").out();
         assertEquals(keys, numbers(info, "keys").get(0), "the keys in 'stave info'");
         String hints = CommandResult.of("hint", "show", directory, "--json").out();
@@ -82,7 +108,7 @@ final class Inspectors {
                 "the live bytes in 'stave info'");
         for (String hint : hints.split("\"segment\"")) {
             for (long shown : numbers(hint, "liveBytes")) { // none for a segment that the MANIFEST does not list
-                comparedHints = true;
+                run.reach(Milestone.HINTS_COMPARED);
                 long id = numbers(hint, "id").get(0);
                 assertEquals(live.getOrDefault(id, 0L), shown, () -> "the live bytes in 'hint show' " + id);
             }

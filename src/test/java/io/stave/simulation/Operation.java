@@ -19,6 +19,8 @@ enum Operation {
     DELETE(60, 8, Writes::delete),
     CONDITIONAL(40, 6, Writes::conditional),
     SET_EXPIRY(30, 4, Writes::setExpiry),
+    RELATIVE_EXPIRY(30, 4, (run, dice) -> new RelativeExpiry(run, dice).put()),
+    KNOWN_CONFLICT(10, 1, Costs::knownConflict),
     BATCH(50, 8, Writes::batch),
     UPDATE(30, 4, Writes::update),
     TRANSACTION(40, 6, Writes::transaction),
@@ -63,14 +65,17 @@ enum Operation {
 
     KILL(30, 2, (run, dice) -> run.host.crashSoon(dice, false)),
     POWER_CUT(30, 2, (run, dice) -> run.host.crashSoon(dice, true)),
-    IO_ERROR(20, 3, (run, dice) -> run.host.failSoon(dice)),
+    IO_ERROR(20, 3, (run, dice) -> run.host.faults.failSoon(dice)),
     CROWDED_DISK(10, 1, (run, dice) -> run.host.crowd(dice)),
     INTERRUPT(15, 5, Operation::interrupted),
     HEAL(90, 1, (run, dice) -> run.host.heal()),
-    FILL_DISK(60, 1, (run, dice) -> run.promises.fillAndEmpty(dice)),
+    FILL_DISK(60, 1, (run, dice) -> new FullDisk(run, dice).fillAndEmpty()),
+    OVERSIZED_BATCH(30, 1, (run, dice) -> new FullDisk(run, dice).oversizedBatch()),
     CLOCK_JUMP(25, 2, (run, dice) -> run.host.shiftClock(dice)),
     LOSE_CACHES(25, 2, (run, dice) -> run.repairs.loseCaches(dice)),
-    DAMAGE_RECORD(20, 2, (run, dice) -> new DamagedRecord(run, dice).overwrite()),
+    DAMAGE_RECORD(20, 2, DamagedRecord::readAndOverwrite),
+    LASTING_DAMAGE(20, 1, (run, dice) -> new LastingDamage(run, dice).run()),
+    FOREIGN_FILES(8, 1, (run, dice) -> new ForeignFiles(run, dice).copyIn()),
     REPAIR(25, 2, (run, dice) -> run.repairs.damageAndRepair(dice));
 
     /** After these, a feature is in a state that lasts only briefly, or has just been rebuilt. */
@@ -79,6 +84,10 @@ enum Operation {
     /** The other ways to look at the store, one of which often follows an event, whether or not the run includes it. */
     static final List<Operation> INSPECTIONS =
             List.of(COUNT, POLL_SIZE, FOLLOW, READ_ONLY_REPORTS, COMMANDS, MERGE, CHECKPOINT, REPAIR, READ_ALL);
+
+    /** Each of these puts values. */
+    static final List<Operation> SOURCES = List.of(
+            PUT, LOAD, LOAD, CONDITIONAL, BATCH, UPDATE, TRANSACTION, STREAM, ASYNCHRONOUS, CONCURRENT, LOG, HANDLE);
 
     /** These return before the store has finished what they start. */
     static final List<Operation> LEAVE_WORK = List.of(LOAD, DROP, MERGE_SOME);
@@ -103,6 +112,19 @@ enum Operation {
         action.accept(run, dice);
     }
 
+    /** Whether it does anything, and can reach its rare paths, in a run with this configuration. */
+    boolean suits(Configuration configuration) {
+        return switch (this) {
+            case FILL_DISK, OVERSIZED_BATCH -> configuration.volumeBytes() != Configuration.LARGE_VOLUME;
+            case LASTING_DAMAGE -> configuration.volumeBytes() == Configuration.LARGE_VOLUME;
+            case SET_EXPIRY, RELATIVE_EXPIRY, CACHE, CLOCK_JUMP -> configuration.expiringPercent() > 0;
+            case KEEP_SCANNING, COMMANDS -> configuration.expiringPercent() == 0;
+            case LOSE_CACHES, SHORT_PROCESS -> configuration.savesImage();
+            case FOLLOW -> configuration.keepsChanges();
+            default -> true;
+        };
+    }
+
     /** An interrupt changes no result, and its flag stays set (I13). */
     private static void interrupted(Simulation run, Dice dice) {
         Operation call =
@@ -112,7 +134,7 @@ enum Operation {
         try {
             call.run(run, dice);
         } finally {
-            assertTrue(Thread.interrupted(), "the interrupt flag is lost");
+            run.ledger.make(Check.INTERRUPT, () -> assertTrue(Thread.interrupted(), "the interrupt flag is lost"));
         }
     }
 

@@ -10,17 +10,23 @@ import io.stave.BlobReader;
 import io.stave.BlobUpload;
 import io.stave.BlobWriter;
 import io.stave.Changes;
+import io.stave.CheckpointOptions;
+import io.stave.MergePolicy;
+import io.stave.Options;
 import io.stave.Range;
 import io.stave.ReadOnlyStave;
 import io.stave.Snapshot;
 import io.stave.Stave;
 import io.stave.TransactionHandle;
+import io.stave.WriteOptions;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -61,13 +67,22 @@ class OperationCoverageTest {
             "needs lasting damage in an open store, which DamageTest has",
             "Range.Cursor.skipDamage Snapshot.Cursor.skipDamage");
 
+    private static final List<Class<?>> OPTIONS =
+            List.of(Options.class, WriteOptions.class, MergePolicy.class, CheckpointOptions.class);
+
+    private static final Map<String, String> EXEMPT_OPTIONS = Map.of(
+            "Options.keydir", "Chronicle Map has threads and files of its own",
+            "Options.batchBytes", "can only be raised above what a run ever writes",
+            "Options.recoveryProgress", "only observes an open",
+            "MergePolicy.within", "depends on the time zone, so a seed would not repeat elsewhere");
+
     @Test
     void everyOperationIsSimulatedOrExempt() {
         Set<String> exempt =
                 new TreeSet<>(List.of(String.join(" ", EXEMPT.values()).split(" ")));
         Set<String> unused = new TreeSet<>(exempt);
         Set<String> missing = new TreeSet<>();
-        JavaClasses simulation = new ClassFileImporter().importPackagesOf(Simulation.class);
+        JavaClasses simulation = simulation();
         for (Class<?> type : API) {
             Set<String> called = calledOn(type, simulation);
             for (Method method : type.getMethods()) {
@@ -86,6 +101,31 @@ class OperationCoverageTest {
         }
         assertEquals(Set.of(), missing, "call these in an Operation, or list them in EXEMPT with a reason");
         assertEquals(Set.of(), unused, "exemptions that are not needed");
+    }
+
+    /** Options count as operations. Their getters have the same names, so only calls with arguments count. */
+    @Test
+    void everyOptionIsGeneratedOrExempt() {
+        Set<String> generated = simulation().stream()
+                .flatMap(type -> type.getMethodCallsFromSelf().stream())
+                .filter(call -> !call.getTarget().getRawParameterTypes().isEmpty())
+                .map(call -> call.getTargetOwner().getSimpleName() + "." + call.getName())
+                .collect(Collectors.toSet());
+        Set<String> missing = OPTIONS.stream()
+                .flatMap(type -> Stream.of(type.getMethods()))
+                .filter(method -> isOperation(method) && method.getParameterCount() > 0)
+                .map(method -> method.getDeclaringClass().getSimpleName() + "." + method.getName())
+                .filter(option -> !generated.contains(option))
+                .collect(Collectors.toCollection(TreeSet::new));
+        assertEquals(new TreeSet<>(EXEMPT_OPTIONS.keySet()), missing, "draw these, or list them with a reason");
+    }
+
+    /** Only the classes whose calls are compared with the model. */
+    private static JavaClasses simulation() {
+        return new ClassFileImporter()
+                .withImportOption(location ->
+                        !location.matches(Pattern.compile(".*(Test|AtomicWrite|AllocationRun)(\\$.*)?\\.class")))
+                .importPackagesOf(Simulation.class);
     }
 
     private static boolean isOperation(Method method) {

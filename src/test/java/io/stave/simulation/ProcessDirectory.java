@@ -23,6 +23,14 @@ import org.jspecify.annotations.Nullable;
 /** One process's access to a simulated disk. Each call takes time, and the process can die before any of them. */
 final class ProcessDirectory implements StoreDirectory {
 
+    static final class KilledException extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        KilledException(String file) {
+            super(file + ": the process was killed");
+        }
+    }
+
     private final SimulatedDirectory disk;
     private final Hardware hardware;
     private final Map<Object, String> open = new IdentityHashMap<>();
@@ -57,7 +65,7 @@ final class ProcessDirectory implements StoreDirectory {
         LockOrder.checkIo();
         hardware.call(call, name, position);
         if (isDead()) {
-            IOException killed = new IOException(name + ": the process was killed");
+            IOException killed = new KilledException(name);
             throw call == Call.FORCE || call == Call.FORCE_NAMES ? new ForceFailedException(name, killed) : killed;
         }
         root.callsLeft--;

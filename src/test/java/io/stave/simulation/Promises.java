@@ -2,7 +2,6 @@ package io.stave.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.MergePlan;
@@ -11,7 +10,6 @@ import io.stave.ReadOnlyStave;
 import io.stave.SegmentStats;
 import io.stave.Stats;
 import io.stave.Stave;
-import io.stave.StaveException;
 import io.stave.StoreHealth;
 import io.stave.StoredRecord;
 import io.stave.engine.ReadOnlyEngine;
@@ -19,9 +17,9 @@ import io.stave.engine.io.SimulatedDirectory;
 import io.stave.simulation.KeyUniverse.Span;
 import java.time.Duration;
 import java.util.List;
-import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Checks what the store promises beyond values: progress, bounds on space and work, and its reports. */
 final class Promises {
@@ -52,12 +50,12 @@ final class Promises {
         return LongStream.concat(run.views.versions(), run.handles.versions());
     }
 
-    /** Whether no fault and no lack of space can have kept the store from its work. */
-    private boolean isUnhindered() {
+    /** Names what can have kept the store from its background work, or returns null. */
+    private @Nullable String hindrance() {
         // A segment in which damage was found is merged only on its own, also after a restart.
         boolean marked = run.includes(Operation.DAMAGE_RECORD)
-                && run.store().peekStats().segments().stream().anyMatch(SegmentStats::damaged);
-        return run.host.isUndisturbed() && run.host.isSpaceAmple() && !marked;
+                && run.store().peekStats().damage().segments() > 0;
+        return marked ? "a damaged file" : run.host.faults.hindrance();
     }
 
     /** A count must equal a scan, even where the model allows several results. */
@@ -67,7 +65,11 @@ final class Promises {
         long count = span.of(run.store()).count();
         long after = scan(span);
         run.log("count " + span + " -> " + count);
-        assertTrue(after <= count && count <= before, () -> "the count is " + count + ", and a scan finds " + after);
+        run.ledger.make(
+                Check.COUNT,
+                () -> assertTrue(
+                        after <= count && count <= before,
+                        () -> "the count is " + count + ", and a scan finds " + after));
     }
 
     private long scan(Span span) {
@@ -98,33 +100,31 @@ final class Promises {
     void mergeAll(Dice dice) {
         run.log("merge");
         Stave store = run.store();
+        long errors = run.host.disk().failures();
         Stats before = store.stats();
         MergePlan plan = store.planMerge();
         long purgedMeanwhile =
                 store.stats().space().diskBytes() - before.space().diskBytes();
         Writes.make(run, dice, writes -> store.merge());
         Stats after = store.stats();
-        if (!isUnhindered() || run.configuration.expiringPercent() > 0) {
-            return;
-        }
-        long overhead = (long) SEGMENT_OVERHEAD * (before.segments().size() + 1);
         long oldestView = views().min().orElse(0);
         boolean dropsWait = views().anyMatch(version -> run.history.hasDroppedKeysOf(oldestView, version));
-        long delayed = dropsWait ? 5 * longestSegment(after) + after.space().liveBytes() / 4 : 0;
-        assertTrue(dropsWait || after.unfinishedDrops() == 0, "a merge has left a drop unfinished");
-        long garbage = after.space().deadBytes();
-        assertTrue(
-                garbage <= delayed + overhead,
-                () -> "a merge has left " + garbage + " dead bytes: " + after.segments());
-        boolean predictable = !dropsWait
-                && !run.host.options().mergePolicy().isAutomatic()
-                && run.configuration.content() != Configuration.Content.COMPRESSIBLE;
-        if (predictable) {
+        long overhead = (long) SEGMENT_OVERHEAD * (before.segments().size() + 1);
+        boolean failing = run.host.disk().failures() > errors || run.host.needsRestart();
+        run.ledger.makeUnless(failing ? "a fault during the merge" : null, Check.MERGE_GARBAGE, () -> {
+            assertTrue(dropsWait || after.unfinishedDrops() == 0, "a merge has left a drop unfinished");
+            long delayed = dropsWait ? 5 * longestSegment(after) + after.space().liveBytes() / 4 : 0;
+            long garbage = after.space().deadBytes() - after.space().expiredBytes(); // those may have expired since
+            assertTrue(
+                    garbage <= delayed + overhead,
+                    () -> "a merge has left " + garbage + " dead bytes: " + after.segments());
+        });
+        run.ledger.makeUnless(dropsWait ? "a delayed drop" : whyUnpredictable(), Check.MERGE_FORECAST, () -> {
             run.reachIf(before.unfinishedDrops() > 0, Milestone.FORECAST_WITH_DROP);
             long freed = before.space().liveBytes()
                     + before.space().deadBytes()
                     - after.space().liveBytes()
-                    - garbage;
+                    - after.space().deadBytes();
             long tolerance = overhead
                     + Math.max(0, purgedMeanwhile)
                     + before.space().tombstoneBytes()
@@ -132,7 +132,16 @@ final class Promises {
                             .mapToLong(SegmentStats::tombstoneBytes)
                             .sum();
             assertEquals(freed, plan.reclaimableBytes(), tolerance, "the forecast of the merge");
+        });
+    }
+
+    private @Nullable String whyUnpredictable() {
+        if (run.host.options().mergePolicy().isAutomatic()) {
+            return "background merges";
+        } else if (run.configuration.expiringPercent() > 0) {
+            return "expiry";
         }
+        return run.configuration.content() == Configuration.Content.COMPRESSIBLE ? "compression" : hindrance();
     }
 
     private long longestSegment(Stats stats) {
@@ -141,71 +150,9 @@ final class Promises {
                 .reduce(run.host.options().segmentLength(), Math::max);
     }
 
-    /** Fills a small disk, and takes the documented way out. */
-    void fillAndEmpty(Dice dice) {
-        if (run.configuration.volumeBytes() == Configuration.LARGE_VOLUME) {
-            return;
-        }
-        endFaultsAndViews(dice);
-        run.reader.close();
-        Write[] last = new Write[1];
-        int keys = run.keys.count();
-        byte[] value = new byte[(int) run.configuration.volumeBytes() / keys / dice.of(1, 1, 2)];
-        int step = Math.max(1, keys / 40);
-        for (int next = 0; next < 2 * keys && (last[0] == null || last[0].failure == null); next += step) {
-            List<Effect> puts = IntStream.range(next, next + step)
-                    .<Effect>mapToObj(key -> run.workload.put(key % keys, value, Value.NO_EXPIRY))
-                    .toList();
-            Writes.make(run, dice, writes -> last[0] = writes.apply(puts));
-        }
-        if (last[0].failure == null || !run.host.isUndisturbed()) {
-            return;
-        }
-        Span most = run.keys.between(1, run.keys.count());
-        Runnable remove = run.includes(Operation.DROP)
-                ? () -> Writes.make(run, dice, writes -> last[0] = writes.dropOne(most))
-                : () -> deleteOneByOne(most, dice, last);
-        remove.run();
-        run.idle(Duration.ofMillis(dice.upTo(100_000)));
-        mergeFullDisk();
-        if (last[0].failure != null) {
-            remove.run();
-            assertNull(last[0].failure, "the way out of a full disk");
-            mergeFullDisk();
-        }
-        run.idle(Duration.ofSeconds(5));
-        Writes.make(run, dice, writes -> last[0] = writes.putOne(run.workload.put(0, new byte[100], Value.NO_EXPIRY)));
-        assertNull(last[0].failure, "a put after the disk was emptied");
-        run.reach(Milestone.FULL_DISK_EMPTIED);
-    }
-
-    private void mergeFullDisk() {
-        run.log("merge");
-        try {
-            run.store().merge();
-        } catch (StaveException e) {
-            List<SegmentStats> segments = run.store().stats().segments();
-            throw new AssertionError("the way out of a full disk, with " + segments, e);
-        }
-    }
-
-    private void deleteOneByOne(Span span, Dice dice, Write[] last) {
-        for (int key = span.first(); key < span.end(); key++) {
-            List<Effect> delete = List.of(new Effect.Delete(key));
-            if (run.history.current()[key] != null) {
-                Writes.make(run, dice, writes -> last[0] = writes.apply(delete));
-                if (last[0].failure != null) {
-                    run.store().merge();
-                    Writes.make(run, dice, writes -> last[0] = writes.apply(delete));
-                    assertNull(last[0].failure, "a delete after a merge on a full disk");
-                }
-            }
-        }
-    }
-
     // ---- once the faults have stopped
 
-    private void endFaultsAndViews(Dice dice) {
+    void endFaultsAndViews(Dice dice) {
         run.host.heal();
         run.host.restartIfNeeded(dice);
         run.views.closeAll();
@@ -224,25 +171,40 @@ final class Promises {
         if (run.host.needsRestart()) {
             return;
         }
-        if (isUnhindered()) {
-            run.history.durableUpTo(run.history.lastVersion());
-            run.idle(Duration.ofSeconds(3));
-            // On a slow disk, the image may still be saved after the last merge.
-            for (int i = 0; i < 20 && !Disks.list(run.host.copy(), ".table.tmp").isEmpty(); i++) {
-                run.idle(Duration.ofSeconds(1));
-            }
-            checkIdleStore();
-            if (run.includes(Operation.READER)) {
-                run.reader.catchUp();
-            }
-            run.followers.catchUp(dice);
+        String hindrance = hindrance();
+        if (hindrance == null) {
+            checkIdleStore(dice);
+        } else {
+            Stream.of(Check.IDLE_STORE, Check.IDLE_FILES, Check.CATCH_UP)
+                    .forEach(check -> run.ledger.skip(check, hindrance));
         }
         run.check(store -> run.reads.all("read all", store));
         countsAgree(dice);
     }
 
-    private void checkIdleStore() {
+    private void checkIdleStore(Dice dice) {
+        run.history.durableUpTo(run.history.lastVersion());
+        run.idle(Duration.ofSeconds(3));
+        // On a slow disk, the image may still be saved after the last merge.
+        for (int i = 0; i < 20 && !Disks.list(run.host.copy(), ".table.tmp").isEmpty(); i++) {
+            run.idle(Duration.ofSeconds(1));
+        }
         Stats stats = run.store().stats();
+        run.ledger.make(Check.IDLE_STORE, () -> checkWorkIsDone(stats));
+        // After a lossy repair, the store cannot tell its own leftovers from files that were put back.
+        boolean strays = run.hasReached(Milestone.REPAIRED)
+                && run.store().health().describe().contains("not part of the store");
+        run.ledger.makeUnless(
+                run.configuration.expiringPercent() > 0 ? "expiry" : strays ? "stray files" : null,
+                Check.IDLE_FILES,
+                () -> checkFiles(stats));
+        if (run.includes(Operation.READER)) {
+            run.reader.catchUp();
+        }
+        run.followers.catchUp(dice);
+    }
+
+    private void checkWorkIsDone(Stats stats) {
         StoreHealth health = run.store().health();
         assertTrue(health.ready(), health::describe);
         assertEquals(0, stats.unfinishedDrops(), "unfinished drops");
@@ -259,9 +221,6 @@ final class Promises {
         if (policy.isAutomatic() && !(expires && stats.merges().running())) {
             assertTrue(
                     stats.space().deadBytes() <= allowed, () -> "garbage stays: " + stats.space() + stats.segments());
-        }
-        if (run.configuration.expiringPercent() == 0) {
-            checkFiles(stats);
         }
     }
 
@@ -283,6 +242,10 @@ final class Promises {
     /** A read-only store's statistics and its walk must agree with the model, also while drops are unfinished. */
     void readOnlyReports(Dice dice) {
         makeDurable();
+        run.ledger.make(Check.READ_ONLY_REPORTS, this::compareReadOnlyReports);
+    }
+
+    private void compareReadOnlyReports() {
         long from = run.millis();
         try (ReadOnlyStave copy = run.host.openReadOnly(run.host.copy())) {
             Observation seen = new Observation("the reports of a read-only copy");

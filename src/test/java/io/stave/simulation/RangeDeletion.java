@@ -30,7 +30,7 @@ record RangeDeletion(Simulation run, Round round) {
                     ? recorded.deleteRange(span.from(), span.to(), options)
                     : recorded.deletePrefix(span.prefix(), options);
             deleted.count(span.first(), span.end(), count);
-            deleted.check(Window.of(before, from, run.millis()));
+            run.compare(Check.READ, deleted, Window.of(before, from, run.millis()));
         });
     }
 

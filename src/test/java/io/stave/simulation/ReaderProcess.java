@@ -1,16 +1,17 @@
 package io.stave.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.ReadOnlyStave;
+import io.stave.StaveException;
 import io.stave.StoreIOException;
 import io.stave.engine.ReadOnlyEngine;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** A read-only store in another process, which outlives the writer unless the machine restarts. */
@@ -49,35 +50,55 @@ final class ReaderProcess {
 
     /** Refreshes and reads. {@code checks} receives the comparison with the model. */
     void refresh(int key, Dice dice, Consumer<Runnable> checks) {
-        if (run.includes(Operation.READER)) {
-            String gone = null;
-            while (true) {
-                run.reachIf(store().refresh(), Milestone.READER_ADVANCED);
-                try {
-                    read(
-                            view -> dice.oneIn(3)
-                                    ? run.reads.all(name(), view)
-                                    : run.reads.any(name(), view, key, dice),
-                            checks);
-                    return;
-                } catch (StoreIOException e) {
-                    if (!e.getMessage().contains("Refresh it") || mayLackTheReplacement()) {
-                        throw e;
-                    }
-                    // A concurrent write may have replaced the blob since the refresh.
-                    assertNotEquals(gone, e.getMessage(), "a refresh was not enough");
-                    gone = e.getMessage();
-                }
+        if (!run.includes(Operation.READER)) {
+            return;
+        }
+        // A concurrent write may have replaced another blob since the refresh, but not the same one again.
+        for (String gone = ""; ; ) {
+            run.reachIf(store().refresh(), Milestone.READER_ADVANCED);
+            StoreIOException failure = read(
+                    view -> dice.oneIn(3) ? run.reads.all(name(), view) : run.reads.any(name(), view, key, dice),
+                    checks);
+            if (failure == null) {
+                run.ledger.make(Check.REFRESH, () -> {});
+                return;
+            } else if (gone.equals(failure.getMessage())) {
+                run.ledger.failed(Check.REFRESH, whyReplacementIsUnknown(), "a refresh was not enough", failure);
+                return;
             }
+            gone = failure.getMessage();
         }
     }
 
     /** A fault can cost the sync marker, or the tombstone of an expired blob. */
-    private boolean mayLackTheReplacement() {
-        return !run.host.isUndisturbed()
-                || !run.host.isSpaceAmple()
-                || run.includes(Operation.CROWDED_DISK)
-                || run.hasReached(Milestone.REPAIRED);
+    private @Nullable String whyReplacementIsUnknown() {
+        String fault = run.host.faults.hindrance();
+        if (fault != null || run.configuration.expiringPercent() == 0) {
+            return fault;
+        }
+        return run.includes(Operation.CROWDED_DISK)
+                ? "a crowded disk"
+                : run.hasReached(Milestone.REPAIRED) ? "a repair" : null;
+    }
+
+    /** Whether a read has failed because the writer has deleted a blob. */
+    static boolean isOutdated(StaveException e) {
+        return e.getMessage().contains("Refresh it and read again");
+    }
+
+    /** Fails unless a value that a reader at this version shows has since been replaced, or can have expired. */
+    void excuseOutdated(StaveException e, long at) {
+        Value[] shown = run.history.at(at);
+        Value[] now = run.history.current();
+        boolean changed = shown == null
+                || run.host.hasWritesInDoubt()
+                || IntStream.range(0, now.length)
+                        .anyMatch(key -> shown[key] != null && (shown[key] != now[key] || mayHaveExpired(shown[key])));
+        run.ledger.failed(Check.NO_EXCEPTION, changed ? "a reader that is behind" : null, "no write explains " + e, e);
+    }
+
+    private boolean mayHaveExpired(Value value) {
+        return value.isExpiredAt(Math.max(run.millis(), run.history.latestMillis()));
     }
 
     private void readDuringRefresh(Dice dice) {
@@ -88,19 +109,30 @@ final class ReaderProcess {
         CompletableFuture<?> refresh = run.scheduler.start(view::refresh);
         try {
             seen = run.reads.any("the reader during a refresh from " + before, view, run.anyKey(dice), dice);
+        } catch (StoreIOException e) {
+            if (!isOutdated(e)) {
+                throw e;
+            }
+            excuseOutdated(e, before);
+            return;
         } finally {
             Simulation.join(refresh);
         }
         run.log(seen.toString());
-        if (run.history.at(before) != null && run.history.at(view.version()) != null) {
-            seen.check(new Window(run.history.since(before), from, run.millis()));
-        }
+        boolean known = run.history.at(before) != null && run.history.at(view.version()) != null;
+        run.ledger.makeUnless(
+                known ? null : "an unknown order of failed writes",
+                Check.READER,
+                () -> seen.check(new Window(run.history.since(before), from, run.millis())));
     }
 
     /** After the writer has been idle, the reader must have all its writes. */
     void catchUp() {
         store().refresh();
-        assertTrue(store().version() >= run.history.lastVersion(), "a reader lags behind an idle writer");
+        run.ledger.make(
+                Check.CATCH_UP,
+                () -> assertTrue(
+                        store().version() >= run.history.lastVersion(), "a reader lags behind an idle writer"));
         read(view -> run.reads.all(name(), view), Runnable::run);
     }
 
@@ -108,18 +140,29 @@ final class ReaderProcess {
         return "the reader at " + store().version();
     }
 
-    private void read(Function<ReadOnlyStave, Observation> read, Consumer<Runnable> checks) {
+    /** Returns the exception of a blob that is gone, or null. */
+    private @Nullable StoreIOException read(Function<ReadOnlyStave, Observation> read, Consumer<Runnable> checks) {
         long now = store().version();
         assertTrue(now >= version, "the version of a reader has decreased");
         version = now;
         long from = run.millis();
-        Observation seen = read.apply(store());
+        Observation seen;
+        try {
+            seen = read.apply(store());
+        } catch (StoreIOException e) {
+            if (!isOutdated(e)) {
+                throw e;
+            }
+            checks.accept(() -> excuseOutdated(e, now));
+            return e;
+        }
         long to = run.millis();
         run.log(seen.toString());
         checks.accept(() -> {
-            run.history.check(seen, now, from, to);
+            run.compare(Check.READER, seen, now, from, to);
             run.history.durableUpTo(now);
         });
+        return null;
     }
 
     void close() {
@@ -127,7 +170,8 @@ final class ReaderProcess {
             run.followers.pause();
             reader.close();
             reader = null;
-            assertEquals(List.of(), process.held(), "what a closed reader still holds");
+            run.ledger.make(
+                    Check.LEAKS, () -> assertEquals(List.of(), process.held(), "what a closed reader still holds"));
         }
     }
 }

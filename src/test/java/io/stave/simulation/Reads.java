@@ -42,7 +42,7 @@ final class Reads {
                     seen.calledBy(scan.toString());
                     scan.advance(dice.upTo(2 * keys.count()), seen);
                     if (dice.oneIn(4)) {
-                        scan.seek(key, keys.key(key));
+                        scan.seek(key, keys.key(key), dice);
                         scan.advance(dice.upTo(20), seen);
                     }
                 }
@@ -227,7 +227,10 @@ final class Reads {
             return true;
         }
 
-        void seek(int key, byte[] bytes) {
+        void seek(int key, byte[] bytes, Dice dice) {
+            if (dice.oneIn(2)) {
+                boolean unused = cursor.hasNext(); // the seek must discard the element that this fetches
+            }
             cursor.seek(bytes);
             expected = step > 0 ? Math.max(key, span.first()) : Math.min(key, span.end() - 1);
         }

@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.CorruptionException;
@@ -14,10 +15,9 @@ import io.stave.engine.Engine;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.OldHints;
 import io.stave.engine.format.manifest.ManifestFile;
-import io.stave.engine.format.segment.RecordFormat;
-import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.io.StoreId;
 import io.stave.engine.repair.Damage;
 import io.stave.engine.repair.KeyRecord;
 import io.stave.engine.repair.RepairPlan;
@@ -25,17 +25,14 @@ import io.stave.engine.repair.SimulatedRepair;
 import io.stave.simulation.Observation.Found;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Damages and deletes files. A cache may go without a trace, and any other loss must be reported by the repair. */
 final class Repairs {
@@ -65,12 +62,12 @@ final class Repairs {
             if (dice.oneIn(2)) {
                 run.log("delete *" + kind);
                 names.forEach(name -> Disks.delete(disk, name));
-            } else if (kind.equals(".hint") && run.host.isSpaceAmple() && dice.oneIn(2)) {
+            } else if (kind.equals(".hint") && run.host.faults.shortage() == null && dice.oneIn(2)) {
                 names.stream().filter(name -> dice.oneIn(2)).forEach(name -> downgrade(disk, name));
             } else if (!names.isEmpty()) {
                 String name = dice.among(names);
                 damagedCaches.add(name);
-                flip(disk, name, Disks.read(disk, name).length, dice);
+                flip(disk, name, dice);
             }
         }
         run.host.open(dice);
@@ -93,7 +90,8 @@ final class Repairs {
     }
 
     /** Prefers the ends, where headers and the newest records are. */
-    private void flip(SimulatedDirectory disk, String name, int length, Dice dice) {
+    void flip(SimulatedDirectory disk, String name, Dice dice) {
+        int length = Disks.read(disk, name).length;
         if (length > 0) {
             int offset = dice.of(dice.below(length), length - dice.upTo(length), dice.upTo(length) - 1);
             run.log("flip byte " + offset + " of " + name);
@@ -128,22 +126,28 @@ final class Repairs {
             run.host.kill();
         }
         run.host.close(dice);
-        SimulatedDirectory files = run.host.copy();
-        damage(files, dice);
+        SimulatedDirectory damaged = run.host.copy();
+        StoreId before = storeId(damaged);
+        Injury injury = new Injury(run, damaged, dice);
         List<RepairPlan> plans = new ArrayList<>();
-        if (dice.oneIn(3)) {
-            files = crashWhileRepairing(files, plans, dice);
-        }
+        SimulatedDirectory files = dice.oneIn(3) ? crashWhileRepairing(damaged, plans, dice) : damaged;
         RepairPlan plan = repair(files);
         plans.add(plan);
         Options options = Configuration.plainOptions().mergePolicy(MergePolicy.manual());
         Value[] state;
         try (Stave repaired = Engine.open(run.host.access(files), options, run.host.settings())) {
             plan.losses().blobs().forEach(put -> repaired.delete(put.key(), put.version(), WriteOptions.defaults()));
-            state = compare(repaired, plans);
+            state = compare(repaired, plans, injury);
+        }
+        if (injury.segment != null && plan.losses().keys() > 0 && plans.size() == 1) {
+            run.ledger.make(Check.STRAY_FILE, () -> putBack(files, injury, options));
         }
         addExpired(files, state);
-        run.backups.repaired(state);
+        if (before.equals(storeId(files))) {
+            run.backups.repaired(state);
+        } else {
+            run.backups.chooseNewDirectory(); // only its MANIFEST named a restored store that had written nothing
+        }
         run.history.restart(state);
         run.host.makeRoomFor(files);
         run.host.replaceDisk(files);
@@ -167,57 +171,31 @@ final class Repairs {
                         state[key] = Value.of(entry);
                     }
                 } catch (StoreIOException e) {
-                    assertTrue(Host.isMissingBlob(e) || e.getMessage().contains("Refresh it"), e::toString);
+                    assertTrue(Faults.isMissingBlob(e), e::toString);
                 }
             }
         }
     }
 
-    private void damage(SimulatedDirectory files, Dice dice) {
-        List<String> segments = Disks.list(files, ".seg");
-        boolean losesManifest = dice.oneIn(2) && segments.size() > 1; // or nothing may show that this was a store
-        List<String> blobs = Disks.list(files, ".blob");
-        if (!blobs.isEmpty() && dice.oneIn(5)) {
-            delete(files, dice.among(blobs));
-        } else if (!segments.isEmpty() && !dice.oneIn(4)) {
-            String segment = segments.get(segments.size() - dice.upTo(segments.size()));
-            String hint = segment.replace(".seg", ".hint");
-            if (dice.oneIn(4)) {
-                delete(files, hint);
-            }
-            // Nothing can show that the end of the log is missing, unless a hint or the MANIFEST describes it.
-            if (dice.oneIn(5) && !Disks.list(files, hint).isEmpty() && !(losesManifest && hasDamagedCache(hint))) {
-                delete(files, segment);
-            } else {
-                flipInRecord(files, segment, dice);
-            }
-        }
-        if (losesManifest && dice.oneIn(2)) {
-            delete(files, ManifestFile.NAME);
-        } else if (losesManifest) {
-            flip(files, ManifestFile.NAME, Disks.read(files, ManifestFile.NAME).length, dice);
+    private static StoreId storeId(SimulatedDirectory files) {
+        try {
+            return ManifestFile.read(files).storeId();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
-    /** Each kind of record is equally likely, since the rare ones are short. The header counts as one. */
-    private void flipInRecord(SimulatedDirectory files, String segment, Dice dice) {
-        ByteBuffer content = ByteBuffer.wrap(Disks.read(files, segment)).order(ByteOrder.LITTLE_ENDIAN);
-        Map<Integer, List<Integer>> offsets = new TreeMap<>(Map.of(-1, List.of(dice.below(SegmentHeader.LENGTH))));
-        int at = SegmentHeader.LENGTH;
-        while (at + RecordFormat.HEADER_LENGTH <= content.limit() && RecordFormat.hasValidHeader(content, at)) {
-            int length = (int) RecordFormat.claimedLength(content, at);
-            offsets.computeIfAbsent((int) RecordFormat.kind(content, at).code, kind -> new ArrayList<>())
-                    .add(at + dice.below(length));
-            at += length;
+    /** The operator finds the intact segment after the repair, and copies it into the store. */
+    private void putBack(SimulatedDirectory repaired, Injury injury, Options options) {
+        SimulatedDirectory files = repaired.afterCrash(CrashState.everything());
+        run.log("put " + injury.segment + " back");
+        files.damage(injury.segment, injury.original);
+        try (Stave store = Engine.open(run.host.access(files), options, run.host.settings())) {
+            store.merge();
+            String health = run.lie.apply(store).health().describe();
+            assertTrue(health.contains(injury.segment), () -> injury.segment + " is not reported: " + health);
         }
-        int offset = dice.among(dice.among(List.copyOf(offsets.values())));
-        run.log("flip byte " + offset + " of " + segment);
-        files.flip(segment, offset);
-    }
-
-    private void delete(SimulatedDirectory files, String name) {
-        run.log("delete " + name);
-        Disks.delete(files, name);
+        assertArrayEquals(injury.original, Disks.read(files, injury.segment));
     }
 
     /** Returns the files that a power cut leaves. The repair has announced its plan before it changes any. */
@@ -256,12 +234,13 @@ final class Repairs {
         }
     }
 
-    /** Returns the new state, in which each difference from the model must have been reported. */
-    private Value[] compare(Stave repaired, List<RepairPlan> plans) {
+    /** Returns the new state. The injury must explain each difference from the model, and the plans must report it. */
+    private Value[] compare(Stave repaired, List<RepairPlan> plans, Injury injury) {
         Set<Integer> named = plans.stream().flatMap(this::namedKeys).collect(Collectors.toSet());
         // The open truncates damage after the last sync marker.
-        boolean unnamed = plans.stream().anyMatch(Repairs::hasUnnamedLoss)
-                || !repaired.recoveryReport().cuts().isEmpty();
+        boolean cut = !repaired.recoveryReport().cuts().isEmpty()
+                || plans.stream().flatMap(plan -> plan.damages().stream()).anyMatch(damage -> damage.cut() != null);
+        boolean unnamed = plans.stream().anyMatch(Repairs::hasUnnamedLoss);
         boolean dropsLost =
                 plans.stream().anyMatch(plan -> !plan.mayHaveHeldDrops().isEmpty());
         Value[] state = run.history.current().clone();
@@ -273,7 +252,7 @@ final class Repairs {
                 entry = repaired.getEntry(run.keys.key(key));
             } catch (CorruptionException e) {
                 // A truncated write may have replaced a blob, whose record is back without it.
-                if (repaired.recoveryReport().cuts().isEmpty() || !Host.isMissingBlob(e)) {
+                if (!cut || !injury.follows(key) || !Faults.isMissingBlob(e)) {
                     run.host.excuse(e);
                 }
                 repaired.delete(run.keys.key(key));
@@ -281,16 +260,23 @@ final class Repairs {
                 changed++;
                 continue;
             }
-            Observation seen = new Observation("after a repair that does not report it");
+            Observation seen = new Observation("after a repair");
             seen.key(key, Found.of(entry));
             Window before = Window.of(run.history.current(), from, run.millis());
             if (seen.fits(before)) {
+                run.ledger.make(Check.REPAIR, () -> {});
                 changed += entry == null && state[key] != null ? 1 : 0;
                 continue;
             }
-            if (!unnamed && !named.contains(key) && (entry == null || !dropsLost)) {
-                seen.check(before);
-            }
+            boolean reported = unnamed || named.contains(key) || (entry != null && dropsLost);
+            String fault = reported && injury.held(key)
+                    ? "a damaged record"
+                    : cut && injury.follows(key) ? "a damaged end of the log" : whyInDoubt(key, entry, plans);
+            run.ledger.failed(
+                    Check.REPAIR,
+                    fault,
+                    "key " + key + " is " + Found.of(entry) + ", expected " + before.describe(key),
+                    null);
             assertTrue(entry == null || run.workload.wasWritten(key, entry.value()), "a value that was never written");
             changed++;
             state[key] = entry == null ? null : Value.of(entry);
@@ -307,11 +293,24 @@ final class Repairs {
 
     private static boolean hasUnnamedLoss(RepairPlan plan) {
         return (plan.rebuild() != null && plan.rebuild().missingSegments() > 0)
-                || (plan.rebuild() != null
-                        && plan.rebuild().warnings().toString().contains("no record of"))
                 || plan.damages().stream()
-                        .anyMatch(damage -> damage.cut() != null
-                                || (damage.records() == null && !damage.lost().isEmpty()));
+                        .anyMatch(damage ->
+                                damage.records() == null && !damage.lost().isEmpty());
+    }
+
+    /** Without the list of segments, a repair cannot always tell the leftovers of a merge from the store. */
+    private @Nullable String whyInDoubt(int key, @Nullable Entry entry, List<RepairPlan> plans) {
+        for (RepairPlan plan : plans) {
+            Stream<KeyRecord> doubtful = entry != null
+                    ? plan.unconfirmed().stream()
+                    : plan.rebuild() == null ? Stream.empty() : plan.rebuild().undecided().stream();
+            boolean warned = plan.rebuild() != null
+                    && plan.rebuild().warnings().toString().contains("no record of");
+            if ((warned && entry != null) || doubtful.anyMatch(record -> run.keys.indexOf(record.key()) == key)) {
+                return "a lost list of segments";
+            }
+        }
+        return null;
     }
 
     private Stream<Integer> namedKeys(RepairPlan plan) {

@@ -95,7 +95,8 @@ final class Round {
         Observation seen = run.reads.any("a concurrent read", run.store(), key, dice);
         long to = run.millis();
         checks.add(() -> {
-            seen.check(new Window(history.since(Math.max(floor, newest.get())), from, to));
+            run.compare(
+                    Check.CONCURRENT_READ, seen, new Window(history.since(Math.max(floor, newest.get())), from, to));
             newest.accumulateAndGet(history.endOfCommit(seen.newestVersion()), Math::max);
         });
     }
@@ -107,7 +108,7 @@ final class Round {
             long time = snapshot.time().toEpochMilli();
             assertTrue(version >= floor, "a snapshot lacks an acknowledged write");
             Observation seen = run.reads.any("a concurrent snapshot at " + version, snapshot, key, dice);
-            checks.add(() -> history.check(seen, version, time, time));
+            checks.add(() -> run.compare(Check.SNAPSHOT, seen, version, time, time));
         }
     }
 
@@ -133,14 +134,18 @@ final class Round {
         if (certain) {
             writes.stream()
                     .filter(write -> write.failure == null && write.last == 0)
-                    .forEach(this::checkWithoutEffect);
+                    .forEach(write -> run.ledger.make(Check.SERIAL_ORDER, () -> checkWithoutEffect(write)));
             checks.forEach(Runnable::run);
+        } else {
+            checks.forEach(check -> run.ledger.skip(Check.CONCURRENT_READ, "writes in doubt"));
         }
     }
 
     private void commit(Write write) {
-        assertTrue(write.first > write.after, () -> write + " is ordered before a write that preceded it");
-        write.checkReads(history.current(), startMillis, run.millis());
+        run.ledger.make(Check.SERIAL_ORDER, () -> {
+            assertTrue(write.first > write.after, () -> write + " is ordered before a write that preceded it");
+            write.checkReads(history.current(), startMillis, run.millis());
+        });
         history.commit(write.first, write.last, write.effects, false);
         if (write.durability.isSync()) {
             history.durableUpTo(write.last);

@@ -16,11 +16,42 @@ record Scenario(long seed, Configuration configuration, Set<Operation> operation
 
     private static final int FOCUSED_OPERATIONS = 4;
 
+    /** Some operations need configurations that exclude each other. */
+    private static final int MAX_DRAWS = 200;
+
     /** A step draws its arguments from its own seed, so it stays valid whichever others are removed. */
     record Step(int index, Operation operation, long seed) {}
 
     static Scenario of(long seed) {
         Dice dice = new Dice(seed);
+        return dice.oneIn(2) ? swarm(seed, dice) : mixed(seed, dice);
+    }
+
+    /**
+     * A run of three to five kinds of operation, with a configuration that suits them. It repeats what a mixed run does
+     * once or twice, and nothing else disturbs the states that this builds up.
+     */
+    private static Scenario swarm(long seed, Dice dice) {
+        Set<Operation> operations = EnumSet.of(dice.among(Operation.SOURCES));
+        for (int kinds = 3 + dice.below(3); operations.size() < kinds; ) {
+            operations.add(dice.of(Operation.values()));
+        }
+        Configuration configuration = Stream.generate(() -> Configuration.draw(dice.split()))
+                .limit(MAX_DRAWS)
+                .filter(drawn -> operations.stream().allMatch(operation -> operation.suits(drawn)))
+                .findFirst()
+                .orElseGet(() -> Configuration.draw(dice.split()));
+        List<Operation> weighted = new ArrayList<>();
+        operations.forEach(operation ->
+                weighted.addAll(Collections.nCopies(Math.min(4, operation.weight) * dice.of(1, 3), operation)));
+        List<Step> steps = new ArrayList<>();
+        for (int length = dice.of(15, 40, 100); steps.size() < length; ) {
+            steps.add(new Step(steps.size(), dice.among(weighted), dice.seed()));
+        }
+        return new Scenario(seed, configuration, operations, steps, true);
+    }
+
+    private static Scenario mixed(long seed, Dice dice) {
         Configuration configuration = Configuration.draw(dice.split());
         Set<Operation> operations = EnumSet.noneOf(Operation.class);
         List<Operation> weighted = new ArrayList<>();

@@ -15,9 +15,11 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +36,7 @@ final class Simulation {
     final History history;
     final Reads reads;
     final Workload workload;
+    final Ledger ledger = new Ledger();
     final CommitVersions commits = new CommitVersions();
     final Host host;
     final Views views = new Views(this);
@@ -44,6 +47,9 @@ final class Simulation {
     final Backups backups = new Backups(this);
     final Repairs repairs = new Repairs(this);
     final Promises promises = new Promises(this);
+
+    /** Stands between the checks and the store. Only the tests of the checks replace it. */
+    UnaryOperator<Stave> lie = UnaryOperator.identity();
 
     private final Scenario scenario;
     private final List<String> log = new ArrayList<>();
@@ -57,7 +63,13 @@ final class Simulation {
      * @param trace a hash of its file operations
      */
     record Result(
-            @Nullable Throwable failure, List<String> log, Set<Milestone> reached, long trace, int calls, long nanos) {}
+            @Nullable Throwable failure,
+            List<String> log,
+            Set<Milestone> reached,
+            Ledger ledger,
+            long trace,
+            int calls,
+            long nanos) {}
 
     private Simulation(Scenario scenario) {
         this.scenario = scenario;
@@ -73,14 +85,20 @@ final class Simulation {
     }
 
     static Result run(Scenario scenario) {
+        return run(scenario, (run, dice) -> run.promises.atTheEnd(dice));
+    }
+
+    /** Runs the steps, and then {@code last} as one more. */
+    static Result run(Scenario scenario, BiConsumer<Simulation, Dice> last) {
         initializeSharedState();
         Simulation run = new Simulation(scenario);
         Throwable failure;
         try (LoggedBugs bugs = new LoggedBugs(run)) {
-            failure = run.scheduler.run(() -> run.execute(bugs));
+            failure = run.scheduler.run(() -> run.execute(last, bugs));
         }
         Milestone.ofThreads(run.scheduler.threadNames()).forEach(run::reach);
-        return new Result(failure, run.log, run.reached, run.hardware.trace(), run.calls, run.scheduler.nanos());
+        return new Result(
+                failure, run.log, run.reached, run.ledger, run.hardware.trace(), run.calls, run.scheduler.nanos());
     }
 
     /** Otherwise a run would take more locks if it is the first in its JVM to need the library or another buffer. */
@@ -94,7 +112,7 @@ final class Simulation {
         }
     }
 
-    private void execute(LoggedBugs bugs) {
+    private void execute(BiConsumer<Simulation, Dice> last, LoggedBugs bugs) {
         try {
             step(-1, scenario.seed(), host::open, bugs);
             for (Scenario.Step step : scenario.steps()) {
@@ -102,9 +120,9 @@ final class Simulation {
                 step(step.index(), step.seed(), dice -> step.operation().run(this, dice), bugs);
             }
             log.add("at the end");
-            step(-2, ~scenario.seed(), promises::atTheEnd, bugs);
+            step(-2, ~scenario.seed(), dice -> last.accept(this, dice), bugs);
         } catch (RuntimeException | Error e) {
-            scheduler.fail(bugs.first() == null ? e : bugs.first());
+            scheduler.fail(bugs.first() == null || e instanceof Check.Violation ? e : bugs.first());
         } finally {
             host.abandon();
         }
@@ -114,17 +132,22 @@ final class Simulation {
         Dice dice = new Dice(seed);
         scheduler.beginStep(dice.seed() + index);
         workload.beginStep(index);
+        host.faults.beginStep();
         tolerating(() -> action.accept(dice));
         backups.collect();
         host.restartIfNeeded(dice);
-        Throwable background = scheduler.failure() == null ? bugs.first() : scheduler.failure();
-        if (background != null) {
-            throw new AssertionError("in the background", background);
+        if (scheduler.failure() != null) {
+            throw new AssertionError("in the background", scheduler.failure());
         }
+        ledger.make(Check.LOG, () -> {
+            if (bugs.first() != null) {
+                throw new AssertionError("the store has logged " + bugs.first(), bugs.first());
+            }
+        });
     }
 
     Stave store() {
-        return host.store();
+        return lie.apply(host.store());
     }
 
     /** Whether this run includes an operation. Other operations then use its feature or its fault too. */
@@ -173,6 +196,7 @@ final class Simulation {
     boolean tolerating(Runnable action) {
         try {
             action.run();
+            ledger.make(Check.NO_EXCEPTION, () -> {});
             return true;
         } catch (StaveException e) {
             log.add("    " + e);
@@ -186,7 +210,20 @@ final class Simulation {
         long from = millis();
         Observation seen = read.apply(store());
         log(seen.toString());
-        seen.check(Window.of(history.current(), from, millis()));
+        compare(Check.READ, seen, Window.of(history.current(), from, millis()));
+    }
+
+    void compare(Check check, Observation seen, Window expected) {
+        ledger.make(check, () -> seen.check(expected));
+    }
+
+    /** Checks what a view with this version has shown. */
+    void compare(Check check, Observation seen, long version, long fromMillis, long toMillis) {
+        Value[] state = history.at(version);
+        ledger.makeUnless(
+                state == null ? "an unknown order of failed writes" : null,
+                check,
+                () -> seen.check(Window.of(state, fromMillis, toMillis)));
     }
 
     void idle(Duration duration) {

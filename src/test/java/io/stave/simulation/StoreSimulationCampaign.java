@@ -25,12 +25,14 @@ class StoreSimulationCampaign {
                 System.out.println(campaign);
             }
         }
+        System.out.print(campaign.ledger);
         System.out.println(campaign);
         if (!campaign.missing().isEmpty()) {
-            System.out.println(
-                    "Not reached, which is normal below " + SECONDS_TO_REACH_EVERYTHING + " s: " + campaign.missing());
+            System.out.println("Not reached or rarely checked, which is normal below " + SECONDS_TO_REACH_EVERYTHING
+                    + " s: " + campaign.missing());
         }
         assertTrue(
-                seconds < SECONDS_TO_REACH_EVERYTHING || campaign.missing().isEmpty(), "some states were not reached");
+                seconds < SECONDS_TO_REACH_EVERYTHING || campaign.missing().isEmpty(),
+                "some states were not reached, or some checks were rarely made");
     }
 }

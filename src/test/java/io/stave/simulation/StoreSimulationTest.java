@@ -17,9 +17,13 @@ import org.junit.jupiter.api.Test;
 class StoreSimulationTest {
 
     private static final long FIRST_SEED = 1_000 * Long.getLong("stave.crash.seed", 1);
+
+    /** CI derives this from the commit, so that it keeps trying new runs. */
+    static final long FRESH_SEED = Long.getLong("stave.simulation.seed", FIRST_SEED + 500);
+
     private static final int RUNS = System.getProperty("proof") == null ? 40 : 400;
 
-    /** Each of these is reached by at least a third of the runs. */
+    /** Each of these is reached by at least a fifth of the runs. */
     private static final Set<Milestone> COMMON = EnumSet.of(
             Milestone.BACKGROUND_MERGE,
             Milestone.BACKGROUND_PURGE,
@@ -33,7 +37,8 @@ class StoreSimulationTest {
     @Tag("proof")
     void storeKeepsItsPromises() {
         Campaign campaign = new Campaign();
-        LongStream.range(FIRST_SEED, FIRST_SEED + RUNS).forEach(campaign::run);
+        LongStream.range(FIRST_SEED, FIRST_SEED + RUNS / 2).forEach(campaign::run);
+        LongStream.range(FRESH_SEED, FRESH_SEED + RUNS / 2).forEach(campaign::run);
         assertEquals(
                 List.of(), campaign.missing().stream().filter(COMMON::contains).toList());
     }

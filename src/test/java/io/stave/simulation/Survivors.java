@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import io.stave.Entry;
 import io.stave.ReadOnlyStave;
 import io.stave.StoreIOException;
 import io.stave.engine.format.manifest.ManifestFile;
@@ -51,10 +52,28 @@ final class Survivors {
                 run.host.tokensMayBeStale();
                 history.truncateTo(version);
             } else if (version > history.lastVersion() && !inDoubt.isEmpty()) {
-                enterInDoubt(copy, version);
+                run.ledger.make(Check.SURVIVORS, () -> enterInDoubt(copy, version));
             }
+            run.ledger.make(Check.SURVIVORS, () -> compareAll(copy));
         }
         history.durableUpTo(history.lastVersion());
+    }
+
+    /** Later writes could hide a loss before any read of the store meets it. */
+    private void compareAll(ReadOnlyStave copy) {
+        Observation seen = new Observation("the files before the open");
+        Value[] state = history.current();
+        long latest = Math.max(run.millis(), history.latestMillis());
+        for (int key = 0; key < state.length; key++) {
+            try {
+                Entry entry = copy.getEntry(run.keys.key(key));
+                // The copy shows expired values, also those that the model has forgotten in a repair.
+                seen.key(key, entry == null || Value.of(entry).isExpiredAt(latest) ? null : Found.of(entry));
+            } catch (StoreIOException e) {
+                seen.key(key, null); // the blob of an expired value
+            }
+        }
+        seen.check(Window.of(state, 0, latest));
     }
 
     private void enterInDoubt(ReadOnlyStave copy, long version) {

@@ -29,8 +29,10 @@ final class Uploads {
         } else if (open == null) {
             run.log("resume upload " + id);
             open = run.store().resumeUpload(id);
-            assertArrayEquals(run.keys.key(put.first()), open.key());
-            assertTrue(open.chunks().containsAll(acknowledged), "an acknowledged chunk is lost");
+            run.ledger.make(Check.UPLOAD, () -> {
+                assertArrayEquals(run.keys.key(put.first()), open.key());
+                assertTrue(open.chunks().containsAll(acknowledged), "an acknowledged chunk is lost");
+            });
             run.reachIf(!acknowledged.isEmpty(), Milestone.UPLOAD_RESUMED);
         }
         byte[] bytes = put.bytes();

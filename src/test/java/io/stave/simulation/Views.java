@@ -58,7 +58,7 @@ final class Views {
                     default -> run.reads.any(name, held.snapshot, key, dice);
                 };
         run.log(seen.toString());
-        seen.check(held.window);
+        run.compare(Check.SNAPSHOT, seen, held.window);
         run.reachIf(held.snapshot.pinnedBytes() > 0 && held.snapshot.undoBytes() > 0, Milestone.SNAPSHOT_PINS_FILES);
     }
 
@@ -80,7 +80,7 @@ final class Views {
             if (dice.oneIn(4)) {
                 int key = run.anyKey(dice);
                 run.log("seek " + key);
-                cursor.scan.seek(key, run.keys.key(key));
+                cursor.scan.seek(key, run.keys.key(key), dice);
             }
             more = cursor.scan.advance(dice.upTo(run.keys.count() / 2), seen);
         } finally {
@@ -89,7 +89,9 @@ final class Views {
                 cursor.scan.close();
             }
         }
-        seen.check(
+        run.compare(
+                Check.CURSOR,
+                seen,
                 cursor.snapshot == null
                         ? new Window(run.history.since(cursor.version), cursor.millis, run.millis())
                         : cursor.snapshot.window);

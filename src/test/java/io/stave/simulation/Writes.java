@@ -24,6 +24,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -72,6 +73,19 @@ final class Writes {
         }
     }
 
+    /** The same for one call, whose write it returns. */
+    static Write one(Simulation run, Dice dice, Function<Writes, Write> call) {
+        Write[] made = new Write[1];
+        make(run, dice, writes -> made[0] = call.apply(writes));
+        return made[0];
+    }
+
+    /** Adds a writer with its own thread to a round. */
+    static void start(Simulation run, Round round, Dice dice, Kind kind) {
+        Writes writer = new Writes(run, round, dice.split());
+        round.concurrently(() -> kind.make(writer));
+    }
+
     void concurrent() {
         startConcurrent(run, round, dice);
     }
@@ -79,9 +93,7 @@ final class Writes {
     /** Few enough for a search through all the orders of those that a crash leaves in doubt. */
     static void startConcurrent(Simulation run, Round round, Dice dice) {
         for (int i = 2 + dice.below(3); i > 0; i--) {
-            Writes writer = new Writes(run, round, dice.split());
-            Kind kind = dice.among(CONCURRENT);
-            round.concurrently(() -> kind.make(writer));
+            start(run, round, dice, dice.among(CONCURRENT));
         }
     }
 
@@ -115,6 +127,25 @@ final class Writes {
             assertTrue(write.last > 0);
         });
         return write;
+    }
+
+    /**
+     * Puts a value with options that determine its expiry.
+     *
+     * @param resolve returns the put with the expiry that it has been given
+     */
+    void putWith(Effect.Put put, WriteOptions options, UnaryOperator<Effect.Put> resolve) {
+        Write write = new Write("put with " + options, store.durability());
+        write.effects.add(put);
+        round.call(write, () -> {
+            switch (dice.below(options.keepExpiry() ? 2 : 4)) {
+                case 0 -> write.wrote(store.put(key(put), put.bytes(), options));
+                case 1 -> store.runInTransaction(transaction -> transaction.put(key(put), put.bytes(), options));
+                case 2 -> write.wrote(store.apply(new Batch().put(key(put), put.bytes(), options)));
+                default -> write.wrote(Simulation.join(store.putAsync(key(put), put.bytes(), options)));
+            }
+            write.effects.set(0, resolve.apply(put));
+        });
     }
 
     /** Many puts, or many deletes. */
@@ -171,12 +202,16 @@ final class Writes {
             Write write = write("delete at v" + expected, new Effect.Delete(put.first()));
             round.call(write, () -> conditioned(write, expected, store.delete(key(put), expected, options(write))));
         } else {
-            Write write = write("compareAndSet at v" + expected, put);
-            WriteOptions options = put.with(options(write));
-            round.call(
-                    write,
-                    () -> conditioned(write, expected, store.compareAndSet(key(put), expected, put.bytes(), options)));
+            compareAndSet(put, expected);
         }
+    }
+
+    void compareAndSet(Effect.Put put, long expected) {
+        Write write = write("compareAndSet at v" + expected, put);
+        WriteOptions options = put.with(options(write));
+        round.call(
+                write,
+                () -> conditioned(write, expected, store.compareAndSet(key(put), expected, put.bytes(), options)));
     }
 
     void setExpiry() {

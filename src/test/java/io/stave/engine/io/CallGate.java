@@ -78,14 +78,14 @@ final class CallGate {
         }
     }
 
-    static void fail(@Nullable Fault fault, String name) throws IOException {
+    void fail(@Nullable Fault fault, String name) throws IOException {
         if (fault == null) {
             return;
         }
         String file = SimulatedDirectory.PATH.resolve(name).toString();
-        if (fault.noSpace()) {
-            throw new NoSpaceException(file, fault.reason());
-        }
-        throw new IOException(file + ": " + fault.reason());
+        throw faults.thrown(
+                fault.noSpace()
+                        ? new NoSpaceException(file, fault.reason())
+                        : new IOException(file + ": " + fault.reason()));
     }
 }

@@ -1,7 +1,10 @@
 package io.stave.engine.io;
 
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.WeakHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** The schedule of injected faults. Guarded by the directory's lock. */
@@ -20,6 +23,7 @@ final class FaultPlan {
     }
 
     private final List<Planned> planned = new ArrayList<>();
+    private final Map<Throwable, Long> numbers = new WeakHashMap<>();
     private long calls;
     private long fired;
 
@@ -41,6 +45,16 @@ final class FaultPlan {
 
     long fired() {
         return fired;
+    }
+
+    /** Records the exception of the fault that has fired last. */
+    IOException thrown(IOException exception) {
+        numbers.put(exception, fired);
+        return exception;
+    }
+
+    long numberOf(Throwable exception) {
+        return numbers.getOrDefault(exception, 0L);
     }
 
     /** Returns the fault for this call, or null. */

@@ -156,6 +156,11 @@ public final class SimulatedDirectory implements StoreDirectory {
         return gate.faults().fired();
     }
 
+    /** Returns which of those failures, from 1, has thrown this exception; 0 if none has. */
+    public synchronized long failureNumber(Throwable exception) {
+        return gate.faults().numberOf(exception);
+    }
+
     /** Returns the number of fallible calls so far. */
     public synchronized long calls() {
         return gate.faults().calls();
@@ -261,7 +266,7 @@ public final class SimulatedDirectory implements StoreDirectory {
         }
         int number = disk.nextNode();
         disk.apply(Operation.ofName(nextIndex(), Operation.Kind.CREATE, number, name, ""));
-        CallGate.fail(late, name);
+        gate.fail(late, name);
         return began(new SimulatedWritableFile(this, node(name), name));
     }
 
@@ -299,7 +304,7 @@ public final class SimulatedDirectory implements StoreDirectory {
             disk.apply(Operation.ofName(nextIndex(), Operation.Kind.CREATE, number, name, ""));
             disk.apply(Operation.write(nextIndex(), number, name, 0, content));
             disk.apply(Operation.force(nextIndex(), Operation.Kind.FORCE, number, name, false));
-            CallGate.fail(late, name);
+            gate.fail(late, name);
             return true;
         }
     }
@@ -338,7 +343,7 @@ public final class SimulatedDirectory implements StoreDirectory {
             }
         }
         disk.apply(Operation.ofLength(nextIndex(), Operation.Kind.TRUNCATE, node.number, name, (int) length));
-        CallGate.fail(late, name);
+        gate.fail(late, name);
         force(node, name);
     }
 
@@ -350,7 +355,7 @@ public final class SimulatedDirectory implements StoreDirectory {
         SimulatedDisk.Node replaced = disk.find(to);
         refuseOnWindows(replaced != null && (replaced.handles > 0 || !replaced.mappings.isEmpty()), to);
         disk.apply(Operation.ofName(nextIndex(), Operation.Kind.RENAME, node(from).number, from, to));
-        CallGate.fail(late, from);
+        gate.fail(late, from);
     }
 
     @Override
@@ -361,7 +366,7 @@ public final class SimulatedDirectory implements StoreDirectory {
         if (node != null) {
             disk.apply(Operation.ofName(nextIndex(), Operation.Kind.DELETE, node.number, name, ""));
         }
-        CallGate.fail(late, name);
+        gate.fail(late, name);
         return node != null;
     }
 
@@ -374,7 +379,7 @@ public final class SimulatedDirectory implements StoreDirectory {
     @Override
     public synchronized @Nullable Closeable tryLock(String name) throws IOException {
         CallGate.checkName(name);
-        CallGate.fail(gate.change(nextIndex(), Fault.Call.LOCK, name), name);
+        gate.fail(gate.change(nextIndex(), Fault.Call.LOCK, name), name);
         if (locks.contains(name)) {
             return null;
         }
@@ -469,7 +474,7 @@ public final class SimulatedDirectory implements StoreDirectory {
             byte[] part = done == bytes.length ? bytes : Arrays.copyOf(bytes, done);
             disk.apply(Operation.write(nextIndex(), node.number, name, position, part));
         }
-        CallGate.fail(fault, name);
+        gate.fail(fault, name);
     }
 
     void extend(SimulatedDisk.Node node, String name, int length) throws IOException {
@@ -477,7 +482,7 @@ public final class SimulatedDirectory implements StoreDirectory {
         if (length > node.seen.length()) {
             disk.apply(Operation.ofLength(nextIndex(), Operation.Kind.EXTEND, node.number, name, length));
         }
-        CallGate.fail(late, name);
+        gate.fail(late, name);
     }
 
     void force(SimulatedDisk.Node node, String name) throws IOException {
@@ -494,7 +499,7 @@ public final class SimulatedDirectory implements StoreDirectory {
             Fault fault = gate.faults().next(call);
             boolean lost = fault != null && !fault.failsAfterEffect();
             disk.apply(Operation.force(nextIndex(), kind, file, name, lost));
-            CallGate.fail(fault, name);
+            gate.fail(fault, name);
         } catch (IOException e) {
             throw new ForceFailedException(PATH.resolve(name).toString(), e);
         }
@@ -504,7 +509,7 @@ public final class SimulatedDirectory implements StoreDirectory {
         if (length < 0 || length > MAX_MAPPING) {
             throw new IllegalArgumentException(name + ": can map 0 to " + MAX_MAPPING + " bytes, not " + length);
         }
-        CallGate.fail(gate.faults().next(Fault.Call.MAP), name);
+        gate.fail(gate.faults().next(Fault.Call.MAP), name);
         if (position + length > node.seen.length()) {
             throw new EOFException(
                     name + ": is " + node.seen.length() + " bytes long, cannot map " + (position + length));
@@ -517,7 +522,7 @@ public final class SimulatedDirectory implements StoreDirectory {
 
     /** Applies faults to a read of an open file. */
     void checkRead(Fault.Call call, String name) throws IOException {
-        CallGate.fail(gate.faults().next(call), name);
+        gate.fail(gate.faults().next(call), name);
     }
 
     <T> T began(T use) {

@@ -1,0 +1,118 @@
+package io.stave.simulation;
+
+/**
+ * What the simulation asserts. The {@link Ledger} counts how often each check is made, and {@code ChecksFailTest} shows
+ * that each can fail.
+ */
+enum Check {
+    /** A read of the store equals the model. */
+    READ(99),
+    /** So does one that runs next to writes. */
+    CONCURRENT_READ(80),
+    /** Each write has read the state just before it, and follows the writes that were acknowledged earlier. */
+    SERIAL_ORDER(80),
+    /** A put gets the expiry that its time to live, or the key's previous expiry, implies. */
+    EXPIRY(50),
+    SNAPSHOT(80),
+    CURSOR(99),
+    /** A handle reads its start and its own writes, and conflicts only if it must. */
+    HANDLE(99),
+    /** An acknowledged chunk survives. */
+    UPLOAD(99),
+    /** A count equals a scan. */
+    COUNT(99),
+    /** The interrupt flag stays set (I13). */
+    INTERRUPT(99),
+
+    /** A reader in another process shows the state of its version. */
+    READER(70),
+    /** After a refresh, it can read every blob. */
+    REFRESH(50),
+    /** So does a follower's copy. */
+    FOLLOWER(70),
+    /** A follower has to start again only after a fault, or without retention. */
+    CHANGES_KEPT(30),
+    FEED_OF_PUTS(99),
+    /** Readers and followers reach the last write of an idle store. */
+    CATCH_UP(30),
+
+    /** The files that a crash leaves hold the state of some version, including all durable writes. */
+    SURVIVORS(80),
+    /** An injected fault explains each exception. */
+    NO_EXCEPTION(50),
+    /** The log has no exception of an unexpected type. */
+    LOG(99),
+    /** A closed store holds no file, mapping, memory or lock. */
+    LEAKS(99),
+
+    /** A checkpoint holds the state at its call. */
+    BACKUP(99),
+    /** Files of one identity are equal, and equal files keep their identity. */
+    BACKUP_IDENTITY(99),
+    /** An update that is interrupted leaves the old checkpoint or the new one. */
+    INTERRUPTED_BACKUP(99),
+    /** The checkpoint from before a lossy repair is preserved (I20). */
+    PRESERVED_BACKUP(99),
+    /** A repair loses only what the damaged bytes held, and reports each difference that it can know. */
+    REPAIR(50),
+
+    /** An update from a damaged store keeps the checkpoint's intact copies (I20). */
+    LAST_COPY(30),
+    /** An open keeps and reports a file that was put back after a repair (I20). */
+    STRAY_FILE(50),
+    /** No read or repair returns a record of another copy of the store (I21). */
+    FOREIGN_FILE(30),
+    /** Damage that was found shows in health and metrics (I23). */
+    DAMAGE_REPORTED(50),
+    /** Once its key is dead, it blocks nothing and goes away (I23). */
+    DEAD_DAMAGE(30),
+
+    /** A merge finishes drops, and leaves only the garbage that snapshots may delay. */
+    MERGE_GARBAGE(60),
+    /** It frees about what its plan has said. */
+    MERGE_FORECAST(4),
+    /** The documented way out of a full disk works. */
+    FULL_DISK(20),
+    /** A write that does not fit fails no other. */
+    INDEPENDENT_WRITES(20),
+    /** A store that is left alone finishes its work, and its statistics agree with the model. */
+    IDLE_STORE(40),
+    /** It has no file that it does not need. */
+    IDLE_FILES(20),
+
+    READ_ONLY_REPORTS(99),
+    /** {@code stave verify} finds no anomaly that the simulation has not caused. */
+    COMMAND_VERIFY(99),
+    /** {@code stave info} and {@code stave hint show} agree with the model. */
+    COMMAND_REPORTS(30),
+
+    SIZE_COST(20),
+    CLOSE_COST(10),
+    SCAN_COST(3),
+    /** A write whose condition has already failed writes no blob. */
+    BLOB_COST(50);
+
+    /** The share of its occasions on which a campaign must make it, rather than skip or excuse it. */
+    final int minPercent;
+
+    Check(int minPercent) {
+        this.minPercent = minPercent;
+    }
+
+    /** The failure of a check. */
+    static final class Violation extends AssertionError {
+        private static final long serialVersionUID = 1L;
+
+        final Check check;
+
+        Violation(Check check, AssertionError failure) {
+            super(check + ": " + failure.getMessage(), failure);
+            this.check = check;
+        }
+
+        @Override
+        public String toString() {
+            return getMessage();
+        }
+    }
+}

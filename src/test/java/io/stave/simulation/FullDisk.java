@@ -1,0 +1,153 @@
+package io.stave.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import io.stave.SegmentStats;
+import io.stave.StaveException;
+import io.stave.simulation.KeyUniverse.Span;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/** Fills a small disk, and takes one of the documented ways out. */
+final class FullDisk {
+
+    private static final int SMALL_VALUE = 100;
+
+    private final Simulation run;
+    private final Dice dice;
+    private final int keys;
+
+    FullDisk(Simulation run, Dice dice) {
+        this.run = run;
+        this.dice = dice;
+        this.keys = run.keys.count();
+    }
+
+    void fillAndEmpty() {
+        if (!run.host.hasSmallDisk()) {
+            return;
+        }
+        run.promises.endFaultsAndViews(dice);
+        run.reader.close();
+        String reason = fill() ? run.host.faults.disturbance() : "a disk that did not fill";
+        run.ledger.makeUnless(reason, Check.FULL_DISK, this::empty);
+    }
+
+    /** Returns whether a write was refused. Some runs begin with a batch that exceeds the store's reserve. */
+    private boolean fill() {
+        byte[] value = new byte[(int) run.configuration.volumeBytes() / keys / dice.of(1, 1, 2)];
+        int next = dice.oneIn(3) ? keys / dice.of(3, 5) : 0;
+        if (next > 0) {
+            apply(puts(0, next, value));
+        }
+        for (int step = Math.max(1, keys / 40); next < 2 * keys; next += step) {
+            if (apply(puts(next, next + step, value)).failure != null) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private List<Effect> puts(int first, int end, byte[] value) {
+        return IntStream.range(first, end)
+                .<Effect>mapToObj(key -> run.workload.put(key % keys, value, Value.NO_EXPIRY))
+                .toList();
+    }
+
+    private Write apply(List<Effect> effects) {
+        return Writes.one(run, dice, writes -> writes.apply(effects));
+    }
+
+    private void empty() {
+        Span most = run.keys.between(1, keys);
+        if (run.includes(Operation.DROP)) {
+            Write drop = Writes.one(run, dice, writes -> writes.dropOne(most));
+            awaitAndMerge();
+            if (drop.failure != null) {
+                assertNull(Writes.one(run, dice, writes -> writes.dropOne(most)).failure, "a drop after a merge");
+                merge();
+            }
+        } else {
+            boolean counts = dice.oneIn(2);
+            int stride = dice.of(1, 7); // so that the first merges have to copy
+            for (int offset = 0; offset < stride; offset++) {
+                for (int key = most.first() + offset; key < most.end(); key += stride) {
+                    delete(key, counts);
+                }
+                merge();
+            }
+            awaitAndMerge();
+        }
+        run.idle(Duration.ofSeconds(5));
+        assertNull(Writes.one(run, dice, writes -> writes.putOne(smallPut(0))).failure, "a put on the emptied disk");
+        run.reach(Milestone.FULL_DISK_EMPTIED);
+    }
+
+    private Effect.Put smallPut(int key) {
+        return run.workload.put(key, new byte[SMALL_VALUE], Value.NO_EXPIRY);
+    }
+
+    /** A queue that counts its completed jobs also puts a little with each delete. */
+    private void delete(int key, boolean counts) {
+        Value value = run.history.current()[key];
+        if (value == null) {
+            return;
+        }
+        // The record of a blob is short, and a merge may have compressed or dropped another.
+        boolean frees = value.bytes.length > 10
+                && value.expiry == Value.NO_EXPIRY
+                && run.configuration.content() != Configuration.Content.COMPRESSIBLE;
+        List<Effect> effects = counts && frees
+                ? List.of(new Effect.Delete(key), run.workload.put(0, new byte[1], Value.NO_EXPIRY))
+                : List.of(new Effect.Delete(key));
+        if (apply(effects).failure != null) {
+            merge();
+            assertNull(apply(effects).failure, "a commit that frees space, after a merge");
+        }
+    }
+
+    private void awaitAndMerge() {
+        run.idle(Duration.ofMillis(dice.upTo(100_000)));
+        merge();
+    }
+
+    private void merge() {
+        run.log("merge");
+        try {
+            run.store().merge();
+        } catch (StaveException e) {
+            List<SegmentStats> segments = run.store().stats().segments();
+            throw new AssertionError("a merge fails with " + segments, e);
+        }
+    }
+
+    /** Offers a batch that is longer than the disk, next to small puts that fit. */
+    void oversizedBatch() {
+        if (!run.host.hasSmallDisk()) {
+            return;
+        }
+        run.promises.endFaultsAndViews(dice);
+        int length = Math.min(run.host.options().blobThreshold(), 20_000);
+        List<Effect> oversized = puts(0, (int) run.configuration.volumeBytes() / length + 1, new byte[length]);
+        boolean fits = run.store().health().diskHeadroom();
+        Write[] small = new Write[3];
+        Round round = new Round(run, dice);
+        try {
+            Writes.start(run, round, dice, writes -> writes.apply(oversized));
+            for (int i = 0; i < small.length; i++) {
+                int index = i;
+                Effect.Put put = smallPut(run.anyKey(dice));
+                Writes.start(run, round, dice, writes -> small[index] = writes.putOne(put));
+            }
+        } finally {
+            round.finish();
+        }
+        String reason = fits && run.store().health().diskHeadroom() ? run.host.faults.disturbance() : "a full disk";
+        run.ledger.makeUnless(reason, Check.INDEPENDENT_WRITES, () -> {
+            for (Write put : small) {
+                assertNull(put.failure, "a small put next to a batch that does not fit");
+            }
+        });
+    }
+}
