@@ -304,6 +304,19 @@
           <scope>test</scope>
         </dependency>
         <dependency>
+          <groupId>org.pitest</groupId>
+          <artifactId>pitest</artifactId>
+          <version>1.30.2</version>
+          <scope>test</scope>
+          <exclusions>
+            <!-- Lincheck's release of it, which matches its other parts, is enough. -->
+            <exclusion>
+              <groupId>org.ow2.asm</groupId>
+              <artifactId>asm</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
           <groupId>com.tngtech.archunit</groupId>
           <artifactId>archunit</artifactId>
           <scope>test</scope>

@@ -1,0 +1,78 @@
+package io.stave.mutation;
+
+import io.stave.Stave;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.pitest.classinfo.ClassName;
+import org.pitest.classpath.ClassloaderByteArraySource;
+import org.pitest.mutationtest.engine.Mutater;
+import org.pitest.mutationtest.engine.MutationDetails;
+import org.pitest.mutationtest.engine.gregor.GregorMutater;
+import org.pitest.mutationtest.engine.gregor.config.Mutator;
+
+/** The mutants that PIT's default operators make of the code that writes, recovers, merges, drops and repairs. */
+final class RandomMutants {
+
+    private static final List<String> PACKAGES =
+            List.of("write", "log", "blob", "segments", "recovery", "merge", "drop", "backup", "repair", "damage");
+
+    /** Methods that the compiler writes, or that only describe. */
+    private static final Pattern IGNORED_METHOD = Pattern.compile("<clinit>|toString|hashCode|equals|values|\\$values");
+
+    private static final Path SOURCES = Path.of("src", "main", "java");
+
+    private final Mutater mutater = new GregorMutater(
+            new ClassloaderByteArraySource(Stave.class.getClassLoader()),
+            method -> !IGNORED_METHOD.matcher(method.getName()).matches(),
+            Mutator.newDefaults());
+
+    /** Returns all of them, in an order that the seed chooses. Any prefix is a random sample. */
+    List<MutationDetails> shuffled(long seed) throws IOException {
+        Path classes = Path.of(
+                Stave.class.getProtectionDomain().getCodeSource().getLocation().getPath());
+        List<MutationDetails> all = new ArrayList<>();
+        for (String name : PACKAGES) {
+            try (Stream<Path> files = Files.list(classes.resolve("io/stave/engine/" + name))) {
+                files.map(file -> classes.relativize(file).toString().replace(".class", ""))
+                        .sorted()
+                        .forEach(type -> all.addAll(mutater.findMutations(ClassName.fromString(type))));
+            }
+        }
+        all.removeIf(mutant -> line(mutant).startsWith("assert "));
+        Collections.shuffle(all, new Random(seed));
+        return all;
+    }
+
+    /** Writes a mutant's class into a directory that goes first on the class path. */
+    void write(MutationDetails mutant, Path into) throws IOException {
+        Path file = into.resolve(mutant.getClassName().asInternalName() + ".class");
+        Files.createDirectories(file.getParent());
+        Files.write(file, mutater.getMutation(mutant.getId()).getBytes());
+    }
+
+    /** Identifies a mutant, as long as its class does not change. */
+    static String name(MutationDetails mutant) {
+        return mutant.getFilename() + ":" + mutant.getLineNumber() + " " + mutant.getMethod() + "#"
+                + mutant.getFirstIndex() + " " + mutant.getDescription().replace("io/stave/engine/", "");
+    }
+
+    static String line(MutationDetails mutant) {
+        Path source = SOURCES.resolve(mutant.getClassName().getPackage().asInternalName())
+                .resolve(mutant.getFilename());
+        try {
+            return Files.readAllLines(source)
+                    .get(Math.max(1, mutant.getLineNumber()) - 1)
+                    .strip();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}
