@@ -75,7 +75,7 @@ class RollingCheckpointTest {
     void checkpointOfADamagedStoreIsKept() throws IOException {
         Path path = directory.resolve("store");
         try (Stave store = Stave.open(path)) {
-            store.put(KEY, "damage me".getBytes(ISO_8859_1));
+            store.put("live".getBytes(ISO_8859_1), "damage me".getBytes(ISO_8859_1));
         }
         try (Stream<Path> files = Files.list(path)) {
             for (Path segment :
