@@ -8,6 +8,7 @@ import io.stave.engine.format.summary.Summary;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import io.stave.engine.lock.StackGuard;
+import io.stave.engine.recovery.StrayFiles;
 import io.stave.engine.segments.Reclaimer;
 import io.stave.engine.storage.Storage;
 import java.io.IOException;
@@ -198,10 +199,19 @@ public final class StoreCloser {
     /** Installs the final MANIFEST. A full disk is harmless here: the reserved sequences are just skipped. */
     private void closeCleanly() {
         try {
-            storage.manifestEditor.closeCleanly(components.writes.queue.lastSequence());
+            storage.manifestEditor.closeCleanly(components.writes.queue.lastSequence(), isTidy());
         } catch (StoreFullException e) {
             storage.logger.debug("no disk space to release the reserved versions", e);
         }
+    }
+
+    private boolean isTidy() {
+        StrayFiles strays = storage.recovered.strays();
+        if (!strays.mayHaveGarbage(storage.manifestEditor.manifest())) {
+            return true;
+        }
+        storage.reclaimer.await(); // it deletes the inputs of the last merge
+        return !strays.mayHaveGarbage(storage.manifestEditor.manifest());
     }
 
     /**

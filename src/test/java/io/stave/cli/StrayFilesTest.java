@@ -93,6 +93,55 @@ class StrayFilesTest {
         assertKeptAndReported(backup.fileWith(".seg", "value of a5;"));
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void segmentThatIsPutBackAfterItsMergeIsKeptThroughCrashes(boolean whileOpen) throws IOException {
+        Path input = backup.fileWith(".seg", "value of a5;");
+        try (Stave store = sample.open()) {
+            store.merge();
+        }
+        if (!whileOpen) {
+            sample.copyIn(input);
+        }
+        try (Stave store = sample.open()) {
+            assertEquals(List.of(), store.recoveryReport().strayFilesDeleted());
+            sample.copyIn(input);
+        }
+        SampleStore crashed;
+        try (Stave store = sample.open()) {
+            assertContains(input.getFileName().toString(), store.health().describe());
+            crashed = sample.copy("crashed");
+        }
+        try (Stave store = crashed.open()) {
+            assertContains(input.getFileName().toString(), store.health().describe());
+        }
+    }
+
+    @Test
+    void laterSegmentOfTheSourceIsKeptAndItsIdIsSkipped() throws IOException {
+        SampleStore source = sample;
+        sample = new SampleStore(source.path.resolveSibling("checkpoint"));
+        try (Stave store = source.open()) {
+            store.checkpoint(sample.path);
+            sample.expected.putAll(source.expected);
+            for (int i = 0; i < 30; i++) {
+                source.fill(store, "c" + i + "/");
+            }
+        }
+        sample.fill("b");
+        Path later = source.fileWith(".seg", "value of c29/5;");
+        sample.copyIn(later);
+        try (Stave store = sample.open()) {
+            for (int i = 0; i < 30; i++) {
+                sample.fill(store, "d" + i + "/");
+            }
+        }
+
+        assertEquals(-1, Files.mismatch(later, sample.path.resolve(later.getFileName())));
+        assertKeptAndReported(later);
+        sample.assertIntact();
+    }
+
     @Test
     void leftoversOfLaterWorkAreStillDeleted() throws IOException {
         sample.damage(".seg", "value of a30;");
@@ -100,8 +149,8 @@ class StrayFilesTest {
         try (Stave store = sample.open()) {
             sample.delete(store, "ablob");
             store.merge();
+            sample.copyIn(backup.fileWith(".seg", "value of a5;")); // as if its deletion had failed
         }
-        sample.copyIn(backup.fileWith(".seg", "value of a5;"));
         sample.copyIn(backup.files(".blob").get(0));
 
         try (Stave store = sample.open()) {

@@ -188,7 +188,7 @@ public final class Recovery {
             return new Recovered(
                     next,
                     manifest.sequenceCeiling() + 1,
-                    manifest.segmentIdCeiling() + 1,
+                    plan.strays().lastUsedId() + 1,
                     hash,
                     load,
                     segments,
@@ -227,7 +227,8 @@ public final class Recovery {
         Manifest next = manifest.withSegments(plan.segments())
                 .withDropsOf(plan.drops())
                 .withSequenceCeiling(sequenceCeiling)
-                .withSegmentIdCeiling(manifest.segmentIdCeiling() + ManifestEditor.SEGMENT_ID_BLOCK);
+                .withSegmentIdCeiling(plan.strays().lastUsedId() + ManifestEditor.SEGMENT_ID_BLOCK)
+                .withLosses(manifest.losses().afterOpen(plan.strays().segmentIds()));
         List<String> orphans = installDespite(plan.orphans(), manifest, next);
         boolean deletesRecords = !plan.behindCut().isEmpty()
                 || plan.orphans().stream()
@@ -240,6 +241,9 @@ public final class Recovery {
             boolean unused = delete(SegmentNames.segment(segment.id())) && delete(HintFile.name(segment.id()));
         }
         deleteOrphans(orphans);
+        if (deletesRecords || !plan.dropped().isEmpty()) {
+            directory.forceNames(); // the close may record that no garbage is left
+        }
         return next;
     }
 

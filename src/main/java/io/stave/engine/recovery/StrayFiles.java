@@ -21,6 +21,9 @@ import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -32,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  * (I20). The store never reads them, and reports them until the operator removes them. Such a file
  *
  * <ul>
+ *   <li>has appeared after a close that left no garbage, or was kept by the last open,
  *   <li>is older than a repair that has lost records,
  *   <li>may hold records of a segment that is known to be damaged, or
  *   <li>was written by another copy of the store.
@@ -46,28 +50,35 @@ public final class StrayFiles {
     private final StoreDirectory directory;
     private final Manifest manifest;
     private final Set<String> names = new ConcurrentSkipListSet<>();
-    private final boolean hasSegments;
+    private final List<Long> segmentIds = new ArrayList<>();
+    private final Set<Long> garbageIds = new HashSet<>();
 
     /** Examines the segments among the {@link OrphanFiles}. */
     public StrayFiles(StoreDirectory directory, Manifest manifest, List<String> orphans) throws IOException {
         this.directory = directory;
         this.manifest = manifest;
         // The update of a checkpoint leaves only files of which its source, or its preserved predecessor, has a copy.
-        for (String name : orphans.contains(StoreFiles.CHECKPOINT_UPDATE) ? List.<String>of() : orphans) {
+        boolean updating = orphans.contains(StoreFiles.CHECKPOINT_UPDATE);
+        for (String name : orphans) {
             OptionalLong id = SegmentNames.parse(name);
-            if (id.isPresent()
-                    && id.getAsLong() <= manifest.segmentIdCeiling()
-                    && isStraySegment(name, id.getAsLong())) {
+            if (id.isPresent() && !updating && isStraySegment(name, id.getAsLong())) {
                 names.add(name);
+                segmentIds.add(id.getAsLong());
+            } else {
+                id.ifPresent(garbageIds::add);
             }
         }
-        this.hasSegments = !names.isEmpty();
+        Collections.sort(segmentIds);
     }
 
     private boolean isStraySegment(String name, long id) throws IOException {
         try (ReadableFile file = directory.open(name)) {
-            if (manifest.losses().coversSegment(id)) {
-                return RecordSearch.dataEnd(file, SegmentHeader.LENGTH) > SegmentHeader.LENGTH;
+            if (id > manifest.segmentIdCeiling()) {
+                // The store is going to skip this id, so the name alone is not enough.
+                return manifest.isTidy() && SegmentHeader.read(file).segmentId() == id && hasData(file);
+            }
+            if (manifest.isTidy() || manifest.losses().coversSegment(id)) {
+                return hasData(file);
             }
             SegmentHeader header = SegmentHeader.read(file);
             Provenance provenance = new Provenance(manifest.history(), header.nonce());
@@ -89,11 +100,53 @@ public final class StrayFiles {
         }
     }
 
+    private static boolean hasData(ReadableFile file) throws IOException {
+        return RecordSearch.dataEnd(file, SegmentHeader.LENGTH) > SegmentHeader.LENGTH;
+    }
+
+    /** The ids of the stray segments, ascending. */
+    List<Long> segmentIds() {
+        return List.copyOf(segmentIds);
+    }
+
+    /** The highest file id that the store must not use any more. */
+    long lastUsedId() {
+        return segmentIds.stream().reduce(manifest.segmentIdCeiling(), Math::max);
+    }
+
+    /**
+     * Returns false only if the store has deleted every segment that it has written or found obsolete, except those
+     * that are empty or in {@code current}.
+     */
+    public boolean mayHaveGarbage(Manifest current) {
+        Set<Long> listed = new HashSet<>();
+        current.segments().forEach(segment -> listed.add(segment.id()));
+        try {
+            for (String name : directory.list()) {
+                OptionalLong id = SegmentNames.parse(name);
+                if (id.isPresent() && !listed.contains(id.getAsLong()) && wasOwn(id.getAsLong())) {
+                    try (ReadableFile file = directory.open(name)) {
+                        if (hasData(file)) {
+                            return true;
+                        }
+                    }
+                }
+            }
+            return false;
+        } catch (IOException e) {
+            return true;
+        }
+    }
+
+    private boolean wasOwn(long id) {
+        return manifest.segment(id).isPresent() || garbageIds.contains(id) || id > lastUsedId();
+    }
+
     /** Returns whether an unreferenced blob must stay, and if so adds it. A stray segment may refer to any blob. */
     boolean keepBlob(long id) {
         String name = BlobNames.blob(id);
-        boolean stray = id <= manifest.segmentIdCeiling()
-                && (hasSegments || manifest.losses().coversBlob(id) || isForeignBlob(name));
+        boolean stray = id <= lastUsedId()
+                && (!segmentIds.isEmpty() || manifest.losses().coversBlob(id) || isForeignBlob(name));
         if (stray) {
             names.add(name);
         }

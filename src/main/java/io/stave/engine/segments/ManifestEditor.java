@@ -389,16 +389,36 @@ public final class ManifestEditor {
         }
     }
 
-    /** Releases the reserved sequences and ids that were not used; {@code lastSequence} is the highest one in use. */
-    public void closeCleanly(long lastSequence) {
+    /**
+     * Releases the reserved sequences and ids that were not used.
+     *
+     * @param lastSequence the highest one in use
+     * @param tidy whether all of the store's own unlisted segments have been deleted
+     */
+    public void closeCleanly(long lastSequence, boolean tidy) {
         mutex.lock();
         try {
+            if (tidy && mergedFileChecked) {
+                forceDeletions();
+            }
             long lastId = nextSegmentId - 1;
-            edit(m -> m.withSequenceCeiling(lastSequence)
-                    .withSegmentIdCeiling(lastId)
-                    .withHistory(m.history().extendedTo(lastSequence)));
+            edit(m -> {
+                Manifest last = m.withSequenceCeiling(lastSequence)
+                        .withSegmentIdCeiling(lastId)
+                        .withHistory(m.history().extendedTo(lastSequence));
+                return tidy ? last.withLosses(last.losses().afterTidyClose(last.generation())) : last;
+            });
         } finally {
             mutex.unlock();
+        }
+    }
+
+    /** A merge's file that came back after a power failure would otherwise be kept as a stray one. */
+    private void forceDeletions() {
+        try {
+            directory.forceNames();
+        } catch (IOException e) {
+            throw failed(e);
         }
     }
 

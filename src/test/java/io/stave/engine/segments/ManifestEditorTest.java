@@ -155,7 +155,7 @@ class ManifestEditorTest {
     void cleanCloseReleasesUnusedIdsAndSequenceNumbers() throws IOException {
         manifestEditor.raiseSequenceCeiling(1000);
         manifestEditor.newFileId();
-        manifestEditor.closeCleanly(77);
+        manifestEditor.closeCleanly(77, false);
         assertEquals(77, onDisk().sequenceCeiling());
         assertEquals(1, onDisk().segmentIdCeiling());
     }
@@ -209,7 +209,7 @@ class ManifestEditorTest {
         assertEquals(List.of(active(1, 10)), listed);
         int operations = directory.operations();
         assertThrows(StoreFailedException.class, () -> stopped.addActive(header(2, 20)));
-        assertThrows(StoreFailedException.class, () -> stopped.closeCleanly(10));
+        assertThrows(StoreFailedException.class, () -> stopped.closeCleanly(10, false));
         assertEquals(operations, directory.operations());
         assertEquals(listed, ManifestFile.read(directory).segments());
     }

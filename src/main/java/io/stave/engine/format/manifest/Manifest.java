@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param history which open of the store wrote which sequences
  * @param drops the drops that the sealed segments begin and do not end, oldest first. Null if the store has never
  *     dropped a range, and therefore keeps its older format
- * @param losses what repairs have lost
+ * @param losses what repairs have lost, and which unlisted files are not garbage
  * @param damagedBlobs the ids of up to {@value #MAX_DAMAGED_BLOBS} blobs in which corruption was found (I23)
  */
 public record Manifest(
@@ -81,6 +81,7 @@ public record Manifest(
         origins = List.copyOf(origins);
         segments = List.copyOf(sorted);
         drops = drops == null ? null : List.copyOf(drops);
+        losses = losses.at(generation);
         damagedBlobs = limit(damagedBlobs);
     }
 
@@ -195,6 +196,11 @@ public record Manifest(
     /** 0, or a number that rises with each repair that may have lost records. A checkpoint has that of its source. */
     public long lastLoss() {
         return losses.mark();
+    }
+
+    /** Whether a close has installed this very manifest, and left no unlisted segment of its own behind. */
+    public boolean isTidy() {
+        return losses.tidyGeneration() != 0;
     }
 
     private Manifest copy(

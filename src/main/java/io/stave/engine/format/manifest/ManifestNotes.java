@@ -19,13 +19,15 @@ final class ManifestNotes {
     private static final long LOSS = FileHeader.magic("STAVELOS");
     private static final long LOST_BLOB = FileHeader.magic("STAVELBL");
     private static final long MERGED = FileHeader.magic("STAVEMRG");
+    private static final long TIDY = FileHeader.magic("STAVETDY");
+    private static final long STRAY = FileHeader.magic("STAVESTR");
 
     private static final long DAMAGED_BLOB = FileHeader.magic("STAVEDBL");
 
-    private static final List<Long> TAGS = List.of(STAMP, LOSS, LOST_BLOB, MERGED, DAMAGED_BLOB);
+    private static final List<Long> TAGS = List.of(STAMP, LOSS, LOST_BLOB, MERGED, TIDY, STRAY, DAMAGED_BLOB);
 
     /** Leaves room for the other entries. Of more segments, the oldest have no stamp. */
-    private static final int MAX_STAMPS = ManifestFormat.MAX_ORIGINS - 1000;
+    private static final int MAX_STAMPS = ManifestFormat.MAX_ORIGINS - 1300;
 
     private final List<StoreId> entries = new ArrayList<>();
 
@@ -39,6 +41,10 @@ final class ManifestNotes {
         }
         add(LOST_BLOB, losses.blobs(), origins);
         add(MERGED, losses.merged(), origins);
+        if (manifest.isTidy()) {
+            origins.add(new StoreId(TIDY, losses.tidyGeneration()));
+        }
+        add(STRAY, losses.strays(), origins);
         add(DAMAGED_BLOB, manifest.damagedBlobs(), origins);
         for (ListedSegment segment : manifest.segments()) {
             if (segment.stamp() != Stamp.NONE) {
@@ -83,8 +89,13 @@ final class ManifestNotes {
     }
 
     LossRecord losses() {
-        List<Long> marks = values(LOSS);
-        return marks.isEmpty() ? LossRecord.NONE : new LossRecord(marks.get(0), values(LOST_BLOB), values(MERGED));
+        return new LossRecord(single(LOSS), values(LOST_BLOB), values(MERGED), single(TIDY), values(STRAY));
+    }
+
+    /** Returns 0 if there is no such note. */
+    private long single(long tag) {
+        List<Long> values = values(tag);
+        return values.isEmpty() ? 0 : values.get(0);
     }
 
     List<Long> damagedBlobs() {
