@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -71,6 +72,24 @@ class ForeignSpareTest {
 
         assertEquals(unconfirmed, report.contains("unconfirmed"), report);
         ours.assertIntact();
+    }
+
+    @Test
+    void rebuildDoesNotContinueTheLogWithThatOfAnotherCopy() throws IOException {
+        theirs = ours.copy("fork");
+        ours.fill("a");
+        try (Stave store = theirs.open()) {
+            theirs.fill(store, "a");
+            theirs.fill(store, "b");
+        }
+        for (Path segment : theirs.files(".seg")) {
+            if (!Files.exists(ours.path.resolve(segment.getFileName()))) {
+                ours.copyIn(segment);
+            }
+        }
+        Files.delete(ours.path.resolve("MANIFEST"));
+
+        assertContains("mixes two copies", ours.run(3, "repair"));
     }
 
     @ParameterizedTest

@@ -44,7 +44,11 @@ record FoundSegment(StoreId storeId, long id, @Nullable SegmentHeader header, lo
     }
 
     Provenance provenance(Manifest manifest) {
-        return new Provenance(manifest.history(), header == null ? 0 : header.nonce());
+        return new Provenance(manifest.history(), nonce());
+    }
+
+    long nonce() {
+        return header == null ? 0 : header.nonce();
     }
 
     long predecessorId() {

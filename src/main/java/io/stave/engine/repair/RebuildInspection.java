@@ -60,6 +60,9 @@ final class RebuildInspection {
 
     private static final long NO_CEILING = Long.MAX_VALUE;
 
+    private static final String DIVERGED_ADVICE = "Move the files that came from the other copy out of the directory,"
+            + " including its MANIFEST and MERGED, and repair again.";
+
     private final StoreDirectory directory;
     private final SegmentDiscovery files;
     private final @Nullable Manifest merged;
@@ -130,6 +133,7 @@ final class RebuildInspection {
         for (FoundSegment segment : live.values()) {
             checkDescends(segment, live.headMap(segment.id(), false));
             inspect(segment, tail.get(segment.id()));
+            checkContinues(segment);
         }
         // A record is not lost if another segment has a copy.
         damages.replaceAll(damage -> damage.withRecords(record -> seen.add(record.version())));
@@ -242,6 +246,19 @@ final class RebuildInspection {
         }
     }
 
+    /** Only a segment of the same open names a predecessor (I21). */
+    private void checkContinues(FoundSegment segment) {
+        FoundSegment predecessor = files.segments().get(segment.predecessorId());
+        if (predecessor != null && Provenance.differInEpoch(predecessor.nonce(), segment.nonce())) {
+            throw new CorruptionException(
+                    segment.name(),
+                    0,
+                    "a segment that continues " + predecessor.name(),
+                    "one that continues another file of that name, so the directory mixes two copies of this store",
+                    DIVERGED_ADVICE);
+        }
+    }
+
     /** Lists a segment as it is, plans to rewrite it, or sets it aside. {@code part} is null outside the tail. */
     private void inspect(FoundSegment segment, @Nullable LogPart part) throws IOException {
         if (!directory.exists(segment.name())) {
@@ -300,7 +317,7 @@ final class RebuildInspection {
                 record.offset(),
                 "a single write with version " + record.sequence(),
                 "a second one, so the directory mixes two copies of this store",
-                "Move the files that came from the other copy out of the directory, including its MANIFEST and MERGED, and repair again.");
+                DIVERGED_ADVICE);
     }
 
     private Damage missing(FoundSegment segment) throws IOException {

@@ -29,7 +29,7 @@ public final class Provenance {
 
     public Provenance(History history, long nonce) {
         this.history = history;
-        this.marked = nonce >>> (EPOCH_BITS + RANDOM_BITS) == MARKER;
+        this.marked = isMarked(nonce);
         List<History.Epoch> epochs = history.epochs();
         long last = -1;
         for (int i = 0; marked && i < epochs.size(); i++) {
@@ -45,6 +45,15 @@ public final class Provenance {
         return epoch == History.UNRECORDED
                 ? random
                 : prefix(epoch) << RANDOM_BITS | random >>> (Long.SIZE - RANDOM_BITS);
+    }
+
+    /** Whether two nonces prove that different opens have written their segments. */
+    public static boolean differInEpoch(long first, long second) {
+        return isMarked(first) && isMarked(second) && first >>> RANDOM_BITS != second >>> RANDOM_BITS;
+    }
+
+    private static boolean isMarked(long nonce) {
+        return nonce >>> (EPOCH_BITS + RANDOM_BITS) == MARKER;
     }
 
     private static long prefix(long epoch) {
