@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The update of a checkpoint never removes the last intact copy of a record (I20). */
@@ -121,6 +122,18 @@ class LastCopyTest {
         sample.damage(".seg", "value of a5;");
 
         assertThrows(CorruptionException.class, () -> update(COPY.verify(false)));
+        assertRestoresAll(backup.path);
+    }
+
+    @ParameterizedTest
+    @CsvSource({".seg, value of b5;, b5", ".blob, large b, bblob"})
+    void unverifiedUpdateChecksWhatIsKnownToBeDamaged(String suffix, String text, String key) throws IOException {
+        sample.fill("b");
+        sample.damage(suffix, text);
+        try (Stave store = sample.open()) {
+            assertThrows(CorruptionException.class, () -> store.get(SampleStore.bytes(key)));
+            assertThrows(CorruptionException.class, () -> store.checkpoint(backup.path, COPY.verify(false)));
+        }
         assertRestoresAll(backup.path);
     }
 

@@ -33,6 +33,7 @@ import io.stave.engine.read.ReadPath;
 import io.stave.engine.recovery.BlobInventory;
 import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.segments.FilePin;
+import io.stave.engine.segments.KnownDamage;
 import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.Segment;
@@ -146,6 +147,7 @@ public final class Checkpoints {
     private final KeydirLoad load;
     private final ImageSaver imageSaver;
     private final DamageMonitor damage;
+    private final KnownDamage knownDamage;
 
     /** Held while a point is fixed. */
     private final Mutex lock = new Mutex(LockRank.JOB);
@@ -164,6 +166,7 @@ public final class Checkpoints {
             ImageSaver imageSaver,
             DamageMonitor damage) {
         this.damage = damage;
+        this.knownDamage = store.damage;
         this.directory = store.directory;
         this.manifestEditor = store.manifestEditor;
         this.reads = store.reads;
@@ -243,7 +246,7 @@ public final class Checkpoints {
         }
     }
 
-    private static CorruptionException explain(CorruptionException e, Verdict ofStore) {
+    private CorruptionException explain(CorruptionException e, Verdict ofStore) {
         return switch (ofStore) {
             case INTACT ->
                 Failures.withAdvice(
@@ -258,7 +261,10 @@ public final class Checkpoints {
                         e,
                         "An earlier checkpoint in the destination is unchanged. Check the disk. 'stave verify' on the"
                                 + " store names the affected keys: put them again or delete them, and repeat the"
-                                + " checkpoint.");
+                                + " checkpoint. If it names none, run 'stave repair'."
+                                + (reads.drops().isEmpty()
+                                        ? ""
+                                        : " A dropped key counts until the snapshots that see it are closed."));
             case UNKNOWN -> e;
         };
     }
@@ -352,7 +358,9 @@ public final class Checkpoints {
             if (unsealed != null) {
                 throw unsealed;
             }
-            FileCopier copier = new FileCopier(directory, target, link, verify, this::ensureOpen);
+            // A file that is known to be damaged would make the whole checkpoint unrestorable (I20).
+            Set<String> damaged = into.isUpdate() ? Set.copyOf(knownDamage.files()) : Set.of();
+            FileCopier copier = new FileCopier(directory, target, link, verify.or(damaged::contains), this::ensureOpen);
             Manifest source = manifestEditor.manifest().withDrops(point.drops);
             List<ListedSegment> segments = listed(point.files);
             // An update deletes the blobs that the store does not name, so in doubt the records decide (I20).
