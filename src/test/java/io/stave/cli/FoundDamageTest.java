@@ -16,11 +16,14 @@ import io.stave.Snapshot;
 import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.StoreListener;
+import io.stave.WriteOptions;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.QuietLog;
+import io.stave.engine.support.TestClock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -191,6 +194,48 @@ class FoundDamageTest implements StoreListener {
         }
         assertBackupIsWhole();
         sample.assertIntact();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"a5, true", "a5, false", "a39, true"})
+    void checkpointSucceedsOnceTheKeyIsDroppedAndNoSnapshotSeesIt(String key, boolean verify) throws IOException {
+        try (Stave store = open()) {
+            sample.put(store, key, "the victim");
+            sample.damage(".seg", "the victim");
+            getFails(store, key);
+            try (Snapshot snapshot = store.snapshot()) {
+                store.dropPrefix(bytes(key));
+                sample.expected.remove(key);
+                assertThrows(CorruptionException.class, () -> snapshot.get(bytes(key)));
+                assertContains(
+                        "snapshots",
+                        assertThrows(CorruptionException.class, () -> store.checkpoint(backup))
+                                .getMessage());
+            }
+            store.checkpointAsync(backup, COPY.verify(verify)).join();
+            Background.await(() -> isClean(store));
+        }
+        assertBackupIsWhole();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {100, 3000})
+    void checkpointSucceedsOnceTheKeyHasExpired(int valueLength) throws IOException {
+        TestClock clock = new TestClock(System.currentTimeMillis());
+        try (Stave store = Stave.open(sample.path, SampleStore.OPTIONS.clock(clock))) {
+            WriteOptions expiring = WriteOptions.defaults().timeToLive(Duration.ofHours(1));
+            for (String key : List.of("first victim", "bystander", "second victim")) {
+                store.put(bytes(key), new byte[valueLength], expiring);
+            }
+            for (String key : List.of("first victim", "second victim")) {
+                sample.damage(".seg", key);
+                getFails(store, key);
+            }
+            clock.advance(Duration.ofHours(2).toMillis());
+            store.checkpoint(backup, COPY);
+            assertTrue(isClean(store));
+        }
+        assertBackupIsWhole();
     }
 
     @Test

@@ -163,6 +163,7 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
     public long work() {
         try {
             if (store.reads.drops().isEmpty()) {
+                store.errorHandler.recoverable().succeeded(Work.DROPS); // a merge may have finished them
                 return Worker.UNTIL_WOKEN;
             }
             store.load.awaitInBackground();

@@ -1,5 +1,6 @@
 package io.stave.engine.merge;
 
+import io.stave.CorruptionException;
 import io.stave.DiskRoom.Level;
 import io.stave.MergePlan;
 import io.stave.MergeReport;
@@ -37,6 +38,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -135,14 +137,36 @@ public final class Merger {
 
     /** Rewrites each of these damaged segments, unless a corrupt record is live or there is no room for the copy. */
     public void mend(Supplier<List<Segment>> damaged) {
-        MergeCounters unused = reported(true, merged -> mend(damaged.get(), merged));
+        MergeCounters unused = reported(true, merged -> {
+            sealIfActive(damaged.get()); // so that the next steps read its hint, not its records
+            sweeper.sweepAll();
+            advanceDrops(damaged.get());
+            mend(damaged.get(), merged);
+        });
+    }
+
+    /** A merge copies a dropped record until it is released, and leaves the home of a drop alone. */
+    private void advanceDrops(List<Segment> damaged) {
+        try {
+            drops.release();
+            Set<Long> homes = store.reads.drops().homes();
+            if (damaged.stream().anyMatch(segment -> homes.contains(segment.id()))) {
+                drops.finish();
+            }
+        } catch (CorruptionException | StoreFullException e) {
+            store.logger.debug("could not finish the drops before merging a damaged segment", e);
+        }
+    }
+
+    private void sealIfActive(List<Segment> damaged) {
+        if (damaged.stream().anyMatch(segment -> segment.state() == Segment.State.ACTIVE)) {
+            StaveException unused = sealLog(); // a segment that stays unsealed is skipped
+        }
     }
 
     /** Each has its own round, since a failure would waste the copies of the other inputs. */
     private void mend(List<Segment> damaged, MergeCounters merged) throws IOException {
-        if (damaged.stream().anyMatch(segment -> segment.state() == Segment.State.ACTIVE)) {
-            StaveException unused = sealLog(); // a segment that stays unsealed is skipped
-        }
+        sealIfActive(damaged);
         for (Segment segment : damaged) {
             if (inputs.canMend(segment)) {
                 run(List.of(segment), null, merged, Priority.FOREGROUND);

@@ -1,6 +1,7 @@
 package io.stave.engine.merge;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.stave.CorruptionException;
 import io.stave.DiskRoom.Level;
 import io.stave.StaveException;
 import io.stave.StoreClosedException;
@@ -285,15 +286,16 @@ public final class Sweeper {
             if (blobs.isEmpty()) {
                 return;
             }
-            WriteRequest request =
-                    WriteRequest.purge(blobs.stream().map(ExpiredBlob::key).toList(), store.reads);
             try {
-                long unused = queue.write(request);
-                incomplete |= !request.applied();
+                boolean applied = purge();
+                if (!applied && blobs.removeIf(this::expireIfCorrupt)) {
+                    applied = blobs.isEmpty() || purge();
+                }
+                incomplete |= !applied;
                 refusedSince = OptionalLong.empty();
             } catch (StoreFullException e) {
                 if (mustFreeBlobs()) {
-                    blobs.forEach(blob -> keydirUpdater.expire(blob.high, blob.low, blob.key, blob.at, blob.sequence));
+                    blobs.forEach(this::expire);
                 } else {
                     incomplete = true;
                     segment.sweepNotBefore(now + TOMBSTONE_RETRY_MILLIS);
@@ -301,6 +303,28 @@ public final class Sweeper {
             } finally {
                 blobs.clear();
             }
+        }
+
+        private boolean purge() {
+            WriteRequest request =
+                    WriteRequest.purge(blobs.stream().map(ExpiredBlob::key).toList(), store.reads);
+            long unused = queue.write(request);
+            return request.applied();
+        }
+
+        /** A corrupt record fails the condition of its tombstone, and would block its segment's merge (I23). */
+        private boolean expireIfCorrupt(ExpiredBlob blob) {
+            try {
+                var unused = store.reads.points().observe(blob.high, blob.low, blob.key, false);
+                return false;
+            } catch (CorruptionException e) {
+                expire(blob);
+                return true;
+            }
+        }
+
+        private void expire(ExpiredBlob blob) {
+            keydirUpdater.expire(blob.high, blob.low, blob.key, blob.at, blob.sequence);
         }
 
         /** The expiry is in the future, so a negative difference means overflow. */
