@@ -37,7 +37,8 @@ import org.jspecify.annotations.Nullable;
  *       one new segment, or for the longest existing one. A batch that will be longer still must leave room for its
  *       copy.
  *   <li><i>Deletes</i> write tombstones, plus hint entries of the same size, and free nothing until the next merge.
- *       Other commits that free space may use the first half of their share.
+ *       Other commits that free space may use the first half of their share, and a long one may borrow from that of
+ *       merges.
  *   <li><i>Hints</i> for unsealed segments, and those found missing at open, are written after their records.
  *   <li><i>The margin</i> covers partially filled blocks and the STATS file.
  * </ul>
@@ -90,6 +91,8 @@ public final class DiskSpace {
 
     /** The merge share has room for a copy of at least this length. */
     private long coveredCopy;
+
+    private boolean appendUsesReserve;
 
     /** The threshold below which puts are throttled. */
     private long near;
@@ -190,8 +193,9 @@ public final class DiskSpace {
      * @param later the bytes that the append adds to its segment's hint and to MANIFESTs
      * @param copy the bytes that a merge may have to copy in order to reclaim a part of the append
      * @param urgent how many of the bytes may come from the share for deletes
+     * @param loan how many of those may come from the share for merges
      */
-    public void admit(long bytes, long later, long copy, long urgent) throws IOException {
+    public void admit(long bytes, long later, long copy, long urgent, long loan) throws IOException {
         long needed = bytes + later + (copy > coveredCopy ? growthForCopy(copy) : 0);
         left -= Math.min(left, needed);
         if (needed <= credit) {
@@ -209,14 +213,26 @@ public final class DiskSpace {
         if (left < near || reportedLevel.get() != Level.AMPLE) {
             report(shares, all);
         }
-        if (needed > spendable && !headroom(shares, all).admits(needed, urgent)) {
-            Headroom settled = settled();
+        if (needed > spendable && !headroom(shares, all).plus(loan).admits(needed, urgent)) {
+            Headroom settled = settled().plus(loan);
             if (!settled.admits(needed, urgent)) {
                 throw refuse(
                         bytes, needed, urgent >= needed ? settled.forDeletes() : settled.forPuts(), urgent >= needed);
             }
         }
+        if (needed > spendable) {
+            file.keepFree(bytes); // or a refill could take the space back before it is written
+            appendUsesReserve = true;
+        }
         makeRoom(bytes);
+    }
+
+    /** Ends an append, whether it has succeeded or not. */
+    public void appended() {
+        if (appendUsesReserve) {
+            appendUsesReserve = false;
+            file.keepFree(0);
+        }
     }
 
     /**
@@ -229,6 +245,10 @@ public final class DiskSpace {
         /** For commits with puts that free space. Deletes keep the rest, in case no merge can run. */
         public long forFreeing() {
             return forDeletes - deleteShare / 2;
+        }
+
+        Headroom plus(long loan) {
+            return new Headroom(forPuts, forDeletes + loan, deleteShare);
         }
 
         boolean admits(long needed, long urgent) {
@@ -346,7 +366,8 @@ public final class DiskSpace {
                         + ".";
         String advice = Objects.requireNonNullElse(
                 links.advice(),
-                " Free disk space, or delete keys and merge. If a delete was refused, merge, then retry it.");
+                " Free disk space, or delete keys and merge. If a delete was refused, merge, then retry it."
+                        + (urgent ? " A shorter batch may fit." : ""));
         return new StoreFullException(
                 directory.path().toString(), needed, Math.max(0, spendable), " The write was undone." + parts + advice);
     }

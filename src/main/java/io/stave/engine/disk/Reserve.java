@@ -40,6 +40,9 @@ public final class Reserve {
     private final StoreLog logger;
     private final long volume;
 
+    @GuardedBy("mutex")
+    private long keptFree;
+
     private final Mutex mutex = new Mutex(LockRank.RESERVE);
 
     /** Written under the mutex. */
@@ -110,6 +113,16 @@ public final class Reserve {
         return length;
     }
 
+    /** Makes the file leave this many more bytes free when it grows. Waits for a step in progress. */
+    void keepFree(long bytes) {
+        mutex.lock();
+        try {
+            keptFree = bytes;
+        } finally {
+            mutex.unlock();
+        }
+    }
+
     /** Extends the file by one step, up to {@code maxBytes} bytes, and returns whether it grew. */
     @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes at a time
     boolean grow(long maxBytes) {
@@ -123,7 +136,7 @@ public final class Reserve {
                 open = directory.create(NAME);
                 file = open;
             }
-            int piece = (int) Math.min(PIECE, maxBytes - length);
+            int piece = (int) Math.min(PIECE, maxBytes - keptFree - length);
             if (piece <= 0) {
                 return false;
             }

@@ -104,9 +104,18 @@ public final class ActiveLog implements AutoCloseable {
      *
      * @param forced whether the group will be fsynced next
      * @param urgentBytes how much of it may use the disk space that is reserved for deletes
+     * @param loan how much of that may use the space that is reserved for merges
      */
-    public Segment append(GroupRecords group, boolean forced, long urgentBytes) {
+    public Segment append(GroupRecords group, boolean forced, long urgentBytes, long loan) {
         assert leadership.isHeld();
+        try {
+            return admitAndAppend(group, forced, urgentBytes, loan);
+        } finally {
+            space.appended();
+        }
+    }
+
+    private Segment admitAndAppend(GroupRecords group, boolean forced, long urgentBytes, long loan) {
         SegmentAppender appender;
         long bytes = (long) group.bytes() + RecordFormat.HEADER_LENGTH;
         try {
@@ -115,7 +124,8 @@ public final class ActiveLog implements AutoCloseable {
                     bytes,
                     group.hintBytes() + space.growthForDrops(ManifestEditor.DROP_COPIES * listed),
                     bytesToCopy(group),
-                    group.puts() == 0 ? Long.MAX_VALUE : urgentBytes);
+                    group.puts() == 0 ? Long.MAX_VALUE : urgentBytes,
+                    loan);
             appender = appenderFor(group, bytes);
             appender.reserve(bytes);
             if (!space.isLow()) {

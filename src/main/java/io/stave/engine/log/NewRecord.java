@@ -55,6 +55,10 @@ public abstract class NewRecord {
         return kind.isPut();
     }
 
+    public final boolean isBlob() {
+        return kind == RecordKind.BLOB;
+    }
+
     /** The encoded length of the record. */
     public final int recordLength() {
         return RecordFormat.length(key.length(), valueLength, expires());
@@ -66,7 +70,7 @@ public abstract class NewRecord {
 
     /** The flags that the keydir stores with the location. */
     final int locationFlags() {
-        return Location.flags(expires(), kind == RecordKind.BLOB);
+        return Location.flags(expires(), isBlob());
     }
 
     /** The record's flags, excluding the batch flag. */

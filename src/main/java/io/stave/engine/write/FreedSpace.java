@@ -1,57 +1,106 @@
 package io.stave.engine.write;
 
+import io.stave.engine.disk.MergeSpace;
 import io.stave.engine.keydir.Key;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.log.GroupRecords;
+import io.stave.engine.segments.Segment;
 import io.stave.engine.storage.Storage;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
 
 /** Adds up the live records that one request would replace or delete. Used under the writers' lock. */
 final class FreedSpace {
 
+    private final WriteRequest request;
     private final Storage store;
     private final GroupQueue groups;
     private final Set<Long> seen = new HashSet<>();
     private final Location found = new Location();
+
+    /** The stored length of the published records among them. */
+    private final Map<Segment, Long> bySegment = new HashMap<>();
+
+    /** Their uncompressed length, with that of their blobs. */
     private long bytes;
+
     private boolean deletes;
 
-    private FreedSpace(Storage store, GroupQueue groups) {
+    /** Whether it deletes something whose length only a read from the disk could tell. */
+    private boolean deletesUnknown;
+
+    private FreedSpace(WriteRequest request, Storage store, GroupQueue groups) {
+        this.request = request;
         this.store = store;
         this.groups = groups;
+        this.deletesUnknown = !request.dropped().isEmpty();
+    }
+
+    static FreedSpace of(WriteRequest request, Storage store, GroupQueue groups) {
+        FreedSpace freed = new FreedSpace(request, store, groups);
+        request.addKeysTo(freed);
+        return freed;
     }
 
     /**
-     * Whether a request shrinks the live data, or deletes without growing it, as moving a value to another key does.
-     * Merges can then reclaim at least what it writes. The keys that a drop hides are unknown, and do not count.
+     * Whether the request shrinks the live data, or deletes without growing it, as moving a value to another key does.
+     * Merges can then reclaim at least what it writes. A drop, and the delete of a compressed value, are assumed to.
      */
-    static boolean covers(WriteRequest request, Storage store, GroupQueue groups) {
-        FreedSpace freed = new FreedSpace(store, groups);
-        request.addKeysTo(freed);
-        boolean deletes = freed.deletes || !request.dropped().isEmpty();
-        return deletes ? freed.bytes >= request.putBytes : freed.bytes > request.putBytes;
+    boolean coversPuts() {
+        return deletesUnknown || (deletes ? bytes >= request.putBytes : bytes > request.putBytes);
     }
 
-    void add(long high, int low, Key key, boolean tombstone) {
-        if (seen.add(high)) {
-            long length = liveLength(high, low, key, tombstone);
-            bytes += length;
-            deletes |= tombstone && length > 0;
+    /**
+     * Returns how much of the share for merges the request may use. It shortens the copy of one segment by that much,
+     * so that segment can still be merged, which returns the space.
+     */
+    long loan() {
+        Set<Long> homes = store.reads.drops().homes();
+        long length = store.sizing.now();
+        long loan = 0;
+        for (Map.Entry<Segment, Long> entry : bySegment.entrySet()) {
+            Segment segment = entry.getKey();
+            if (!segment.damaged() && !homes.contains(segment.id())) {
+                // The puts may go to an unsealed segment again.
+                long max = segment.state() == Segment.State.SEALED ? length : length - MergeSpace.maxBytesToCopy(segment);
+                loan = Math.max(loan, Math.min(max, entry.getValue()));
+            }
         }
+        return loan;
     }
 
-    private long liveLength(long high, int low, Key key, boolean tombstone) {
+    /** {@code refersToBlob}: whether the new record does, since it may refer to the old record's blob again. */
+    void add(long high, int low, Key key, boolean tombstone, boolean refersToBlob) {
+        if (!seen.add(high)) {
+            return;
+        }
+        long length = 0;
         WriteGroup pending = groups.find(high, low);
         if (pending != null) {
             GroupRecords records = pending.records;
             int i = records.find(high, low);
-            return records.isTombstone(i) ? 0 : records.length(i);
+            length = records.isTombstone(i) ? 0 : records.length(i);
+        } else if (store.reads.findVisible(high, low, key, found)) {
+            length = addFound(tombstone) + (refersToBlob ? 0 : store.liveBlobs.lengthAt(found));
         }
-        if (!store.reads.findVisible(high, low, key, found)) {
-            return 0;
+        bytes += length;
+        deletes |= tombstone && length > 0;
+    }
+
+    /** Returns the length of the record, as if it were compressed like the average one of its segment. */
+    private long addFound(boolean tombstone) {
+        Segment segment = store.segments.get(found.segment);
+        if (segment == null) {
+            return found.length; // just merged
         }
-        // A put may refer to the same blob again.
-        return found.length + (tombstone ? store.liveBlobs.lengthAt(found) : 0);
+        bySegment.merge(segment, (long) found.length, Long::sum);
+        if (!segment.isCompressed()) {
+            return found.length;
+        }
+        deletesUnknown |= tombstone;
+        long stored = segment.length() - segment.compression().dictionaryBytes();
+        return found.length + (long) ((double) found.length * segment.compression().savedBytes() / stored);
     }
 }

@@ -136,7 +136,7 @@ public final class GroupCommit {
             }
             manifestEditor.reserveUpTo(records.lastSequence());
             Segment segment =
-                    NoInline.get(() -> log.append(records, group.force(), group.urgentBytes + group.toleratedBytes));
+                    NoInline.get(() -> log.append(records, group.force(), group.urgentBytes + group.toleratedBytes, group.loan));
             boolean force = group.force() || needsSync(records);
             if (force) {
                 long start = Platform.nanoTime();

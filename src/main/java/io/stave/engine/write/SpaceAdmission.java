@@ -25,6 +25,12 @@ final class SpaceAdmission {
     /** Under a steady load there are always requests ahead. */
     private static final int MAX_MEASUREMENTS = 4;
 
+    /** Limits the lookups under the lock for a request that is too long for the share of deletes. */
+    private static final int MAX_LOOKUPS = 4096;
+
+    /** A request borrows from the share for merges only if it needs more than 1/N of that for deletes. */
+    private static final int LOAN_DIVISOR = 4;
+
     /** The progress of one request that has to be measured. */
     static final class Check {
         private int measurements;
@@ -32,6 +38,8 @@ final class SpaceAdmission {
         private long ahead;
         private long needed;
         private long usable;
+        private long loan;
+        private boolean mayBorrow;
         private boolean urgent;
         private boolean splitDue;
         private boolean refused;
@@ -77,13 +85,17 @@ final class SpaceAdmission {
             long ahead = joined - check.endedBefore;
             check.urgent = request.onlyDeletes();
             long spendable = check.urgent ? room.forDeletes() : room.forPuts();
-            // The size limits the lookups under the lock to requests that they can help.
+            check.loan = 0;
             if (!check.urgent
                     && check.needed > spendable - ahead
-                    && check.needed <= Math.max(room.forFreeing(), room.deleteShare())
-                    && FreedSpace.covers(request, store, groups)) {
-                check.urgent = true;
-                spendable = room.forFreeing();
+                    && (request.count() <= MAX_LOOKUPS
+                            || check.needed <= Math.max(room.forFreeing(), room.deleteShare()))) {
+                FreedSpace freed = FreedSpace.of(request, store, groups);
+                if (freed.coversPuts()) {
+                    check.urgent = true;
+                    check.loan = check.mayBorrow ? freed.loan() : 0;
+                    spendable = room.forFreeing() + check.loan;
+                }
             }
             check.usable = spendable - ahead;
             if (check.needed <= check.usable) {
@@ -118,7 +130,12 @@ final class SpaceAdmission {
                 + space.growthForDrops(manifestBytes(request))
                 + (request.count() > 1 ? space.growthForCopy(request.putBytes) : 0);
         try {
-            check.room = space.headroom(check.needed + check.ahead, request.onlyDeletes());
+            Headroom room = space.headroom(check.needed + check.ahead, request.onlyDeletes());
+            // Only a merge that frees its input returns a loan.
+            check.mayBorrow = check.needed + check.ahead > room.forFreeing()
+                    && check.needed > room.deleteShare() / LOAN_DIVISOR
+                    && space.links().bytes() == 0;
+            check.room = room;
         } catch (IOException e) {
             throw Failures.translate("checking free space in " + store.directory.path(), e, store.errorHandler);
         }
@@ -145,11 +162,12 @@ final class SpaceAdmission {
         request.spaceCheck = null;
         long bytes = check == null ? length(request) : check.needed;
         boolean urgent = check == null ? request.onlyDeletes() : check.urgent;
-        request.deservesRoom = false;
+        request.deservesRoom = urgent;
         joined += bytes;
         group.diskBytes += bytes;
         if (check != null) {
             group.toleratedBytes = space.tolerance();
+            group.loan = Math.max(group.loan, check.loan);
         }
         if (urgent) {
             group.urgentBytes += bytes;

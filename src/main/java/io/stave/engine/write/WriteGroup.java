@@ -34,6 +34,9 @@ final class WriteGroup {
     /** The part of that which may come from the share for deletes. */
     long urgentBytes;
 
+    /** The part of that which may come from the share for merges; see {@link FreedSpace#loan}. */
+    long loan;
+
     /** By how much the leader's reading of the free space may fall short of the one that admitted a request. */
     long toleratedBytes;
 
@@ -154,6 +157,7 @@ final class WriteGroup {
         batches = 0;
         diskBytes = 0;
         urgentBytes = 0;
+        loan = 0;
         toleratedBytes = 0;
         tasks = List.of();
         firstAsync = null;

@@ -187,7 +187,8 @@ public final class WriteQueue {
             // Also retry if the disk was unexpectedly full: the space is measured now, other writes may have been the
             // cause, and deletes may use the reserve.
             boolean applied = request.sequences() > 0;
-            int maxRetries = !request.failedAlone ? MAX_SPACE_RETRIES : request.onlyDeletes() ? 1 : 0;
+            boolean mayFree = request.waitsForRoom() || request.hasDeletes();
+            int maxRetries = !request.failedAlone ? MAX_SPACE_RETRIES : mayFree ? 1 : 0;
             boolean retry = failure instanceof StoreFullException && retries < maxRetries;
             if (failure instanceof StoreFailedException || (applied && !retry)) {
                 throw failure;

@@ -259,6 +259,11 @@ public final class WriteRequest {
         return onlyDeletes;
     }
 
+    /** Whether any record is a delete or a drop. Valid once the request is prepared. */
+    boolean hasDeletes() {
+        return recordBytes > putBytes;
+    }
+
     /** Whether a request that was refused for lack of disk space should be repeated after a merge. */
     public boolean waitsForRoom() {
         return onlyDeletes || deservesRoom;
@@ -430,13 +435,13 @@ public final class WriteRequest {
     void addKeysTo(FreedSpace freed) {
         if (copied != null) {
             for (int i = copied.nextKey(0); i < count; i = copied.nextKey(i + 1)) {
-                freed.add(copied.high(i), copied.low(i), copied.key(i), copied.isTombstone(i));
+                freed.add(copied.high(i), copied.low(i), copied.key(i), copied.isTombstone(i), copied.isBlob(i));
             }
             return;
         }
         for (Write write : writes) {
             if (write.dropped == null) {
-                freed.add(write.high, write.low, write.key, !write.isPut());
+                freed.add(write.high, write.low, write.key, !write.isPut(), write.isBlob());
             }
         }
     }

@@ -101,14 +101,14 @@ class DiskSpaceTest {
     @Test
     void writeIsAdmittedIfReservedDiskSpaceStaysFree() throws IOException {
         directory.usable(KEPT + 1000);
-        space.admit(1000, 0, 0, 0);
+        space.admit(1000, 0, 0, 0, 0);
         assertEquals(0, refusals.get());
     }
 
     @Test
     void writeIsRejectedIfItNeedsReservedDiskSpace() {
         directory.usable(KEPT + 1000);
-        StoreFullException full = assertThrows(StoreFullException.class, () -> space.admit(1001, 0, 0, 0));
+        StoreFullException full = assertThrows(StoreFullException.class, () -> space.admit(1001, 0, 0, 0, 0));
         assertTrue(full.getMessage().contains("1001") && full.getMessage().contains("1000"), full.getMessage());
         assertEquals(1, refusals.get(), "the rejection triggers a merge");
     }
@@ -116,8 +116,8 @@ class DiskSpaceTest {
     @Test
     void freeSpaceCheckCountsTheWritesHintEntry() throws IOException {
         directory.usable(KEPT + 1000);
-        assertThrows(StoreFullException.class, () -> space.admit(980, 21, 0, 0));
-        space.admit(980, 20, 0, 0);
+        assertThrows(StoreFullException.class, () -> space.admit(980, 21, 0, 0, 0));
+        space.admit(980, 20, 0, 0, 0);
     }
 
     @Test
@@ -126,20 +126,20 @@ class DiskSpaceTest {
         active.hint().addPendingBytes(700);
         space = space(SEGMENT, active);
         directory.usable(merge(SEGMENT, 1) + DELETES + MARGIN + 1000);
-        assertThrows(StoreFullException.class, () -> space.admit(301, 0, 0, 0));
-        space.admit(300, 0, 0, 0);
+        assertThrows(StoreFullException.class, () -> space.admit(301, 0, 0, 0, 0));
+        space.admit(300, 0, 0, 0, 0);
     }
 
     @Test
     void deletesMayUseDiskSpaceThatPutsMayNot() throws IOException {
         directory.usable(KEPT);
-        assertThrows(StoreFullException.class, () -> space.admit(1, 0, 0, 0));
-        space.admit(DELETES + MARGIN - 100, 100, 0, URGENT);
+        assertThrows(StoreFullException.class, () -> space.admit(1, 0, 0, 0, 0));
+        space.admit(DELETES + MARGIN - 100, 100, 0, URGENT, 0);
         directory.usable(MERGE + 100);
-        space.admit(50, 50, 0, URGENT);
+        space.admit(50, 50, 0, URGENT, 0);
         assertThrows(
                 StoreFullException.class,
-                () -> space.admit(51, 50, 0, URGENT),
+                () -> space.admit(51, 50, 0, URGENT, 0),
                 "the remaining space is reserved for merges");
     }
 
@@ -149,9 +149,9 @@ class DiskSpaceTest {
         space.round().begin(List.of(sealed(80_000, 60_000)));
         space.reserveOutput(60_000).written();
         directory.usable(KEPT - 60_000 + 1000);
-        space.admit(1000, 0, 0, 0);
+        space.admit(1000, 0, 0, 0, 0);
         space.round().end();
-        assertThrows(StoreFullException.class, () -> space.admit(1, 0, 0, 0));
+        assertThrows(StoreFullException.class, () -> space.admit(1, 0, 0, 0, 0));
     }
 
     /** Otherwise puts could claim the same space, which is free until the merge writes it. */
@@ -160,14 +160,14 @@ class DiskSpaceTest {
         space.round().begin(List.of(sealed(80_000, 60_000)));
         Reservation reserved = space.reserveOutput(60_000);
         directory.usable(MERGE + 100);
-        assertThrows(StoreFullException.class, () -> space.admit(101, 0, 0, URGENT));
-        space.admit(100, 0, 0, URGENT);
+        assertThrows(StoreFullException.class, () -> space.admit(101, 0, 0, URGENT, 0));
+        space.admit(100, 0, 0, URGENT, 0);
         reserved.close();
-        assertThrows(StoreFullException.class, () -> space.admit(101, 0, 0, URGENT));
+        assertThrows(StoreFullException.class, () -> space.admit(101, 0, 0, URGENT, 0));
         space.reserveOutput(60_000).written();
         directory.usable(MERGE - 60_000 + 100);
-        assertThrows(StoreFullException.class, () -> space.admit(101, 0, 0, URGENT));
-        space.admit(100, 0, 0, URGENT);
+        assertThrows(StoreFullException.class, () -> space.admit(101, 0, 0, URGENT, 0));
+        space.admit(100, 0, 0, URGENT, 0);
     }
 
     /** Otherwise it would briefly count twice: as about to be freed, and as free. */
@@ -178,13 +178,25 @@ class DiskSpaceTest {
         space.reserveOutput(40_000).written();
         directory.usable(MERGE - 40_000);
         space.round().deleteInput(input, () -> directory.usable(MERGE + 10_000));
-        assertThrows(StoreFullException.class, () -> space.admit(10_001, 0, 0, URGENT));
-        space.admit(10_000, 0, 0, URGENT);
+        assertThrows(StoreFullException.class, () -> space.admit(10_001, 0, 0, URGENT, 0));
+        space.admit(10_000, 0, 0, URGENT, 0);
         space.round().begin(List.of(sealed(50_000, 40_000)));
         space.reserveOutput(40_000).written();
         directory.usable(MERGE - 40_000);
         space.round().abandon(() -> directory.usable(MERGE));
-        assertThrows(StoreFullException.class, () -> space.admit(1, 0, 0, URGENT));
+        assertThrows(StoreFullException.class, () -> space.admit(1, 0, 0, URGENT, 0));
+    }
+
+    @Test
+    void refillLeavesTheSpaceOfAnAdmittedAppend() throws IOException {
+        disk.capacity(KEPT);
+        space.refill();
+        space.admit(DELETES, 0, 0, URGENT, 0);
+        space.refill();
+        assertTrue(disk.usableBytes() >= DELETES);
+        space.appended();
+        space.refill();
+        assertEquals(MERGE + DELETES, reserve.bytes());
     }
 
     /** The delete must not be rejected while the input file is being removed. */
@@ -197,7 +209,7 @@ class DiskSpaceTest {
         AtomicReference<Throwable> outcome = new AtomicReference<>();
         Thread deleter = new Thread(() -> {
             try {
-                space.admit(10_000, 0, 0, URGENT);
+                space.admit(10_000, 0, 0, URGENT, 0);
             } catch (Throwable e) {
                 outcome.set(e);
             }
@@ -217,10 +229,10 @@ class DiskSpaceTest {
     void writesCannotUseSpaceReservedForHintBeingWritten() throws IOException {
         directory.usable(MERGE + 1000);
         space.writeHint(1, 600, false, () -> {
-            assertThrows(StoreFullException.class, () -> space.admit(401, 0, 0, URGENT));
-            space.admit(400, 0, 0, URGENT);
+            assertThrows(StoreFullException.class, () -> space.admit(401, 0, 0, URGENT, 0));
+            space.admit(400, 0, 0, URGENT, 0);
         });
-        space.admit(401, 0, 0, URGENT);
+        space.admit(401, 0, 0, URGENT, 0);
     }
 
     /** A merge can add hints that its inputs lacked. If deletes used up that space, eventually no merge could start. */
@@ -229,8 +241,8 @@ class DiskSpaceTest {
         space.round().begin(List.of(sealed(50_000, 50_000)));
         space.reserveOutput(90_000).written();
         directory.usable(MERGE - 50_000 + 100);
-        space.admit(100, 0, 0, URGENT);
-        assertThrows(StoreFullException.class, () -> space.admit(101, 0, 0, URGENT));
+        space.admit(100, 0, 0, URGENT, 0);
+        assertThrows(StoreFullException.class, () -> space.admit(101, 0, 0, URGENT, 0));
     }
 
     /**
@@ -240,36 +252,36 @@ class DiskSpaceTest {
     @Test
     void cachedFreeSpaceIsRefreshedOnceHalfOfItIsUsed() throws IOException {
         directory.usable(KEPT + 100_000);
-        space.admit(20_000, 0, 0, 0); // 80,000 left, half of it usable without a recheck
+        space.admit(20_000, 0, 0, 0, 0); // 80,000 left, half of it usable without a recheck
         directory.usable(0);
-        space.admit(40_000, 0, 0, 0);
-        assertThrows(StoreFullException.class, () -> space.admit(1, 0, 0, 0));
+        space.admit(40_000, 0, 0, 0, 0);
+        assertThrows(StoreFullException.class, () -> space.admit(1, 0, 0, 0, 0));
         directory.usable(KEPT + 10);
-        space.admit(10, 0, 0, 0);
+        space.admit(10, 0, 0, 0, 0);
     }
 
     @Test
     void freeSpaceIsQueriedAgainAfterARejectedWrite() {
         directory.usable(KEPT + 100);
-        assertThrows(StoreFullException.class, () -> space.admit(101, 0, 0, 0));
+        assertThrows(StoreFullException.class, () -> space.admit(101, 0, 0, 0, 0));
         directory.usable(0);
-        assertThrows(StoreFullException.class, () -> space.admit(1, 0, 0, 0));
+        assertThrows(StoreFullException.class, () -> space.admit(1, 0, 0, 0, 0));
     }
 
     @Test
     void reservedSpaceIsAtMostAnEighthOfTheVolume() throws IOException {
         space = space(1L << 60, sealed(1L << 60, 0));
         directory.usable(VOLUME / 8 + MARGIN + 1000);
-        space.admit(1000, 0, 0, 0);
-        assertThrows(StoreFullException.class, () -> space.admit(1 << 20, 0, 0, 0));
+        space.admit(1000, 0, 0, 0, 0);
+        assertThrows(StoreFullException.class, () -> space.admit(1 << 20, 0, 0, 0, 0));
     }
 
     @Test
     void reservedSpaceSufficesToMergeTheLargestSegment() throws IOException {
         space = space(SEGMENT, sealed(300_000, 250_000));
         directory.usable(merge(250_000, 1) + DELETES + MARGIN);
-        space.admit(1, 0, 0, URGENT);
-        assertThrows(StoreFullException.class, () -> space.admit(1, 0, 0, 0));
+        space.admit(1, 0, 0, URGENT, 0);
+        assertThrows(StoreFullException.class, () -> space.admit(1, 0, 0, 0, 0));
         directory.usable(merge(250_000, 1));
         assertTrue(space.mergeRoom().forCopies() >= 250_000);
         assertTrue(space.mergeRoom().forCopies() < 300_000);

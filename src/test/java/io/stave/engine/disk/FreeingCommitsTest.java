@@ -11,16 +11,25 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Batch;
+import io.stave.Compression;
 import io.stave.Stave;
 import io.stave.StoreFullException;
 import io.stave.engine.Engine;
 import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.QuietLog;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Random;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that commits with puts can empty a full disk, and that merges make room for them unasked (I8). */
 @ExtendWith(QuietLog.class)
@@ -34,12 +43,29 @@ class FreeingCommitsTest {
     /** Leaves no room for the smallest put, and returns the number of long values. */
     private static int fillCompletely(Stave store) {
         int values = fill(store, 0, 1);
-        assertThrows(StoreFullException.class, () -> {
-            for (int i = 2; ; i++) {
-                store.put(key(-i), new byte[0]);
-            }
-        });
+        topUp(store);
         return values;
+    }
+
+    private static int fillWith(Stave store, Supplier<byte[]> values) {
+        for (int i = 0; ; i++) {
+            try {
+                store.put(key(i), values.get());
+            } catch (StoreFullException e) {
+                return i;
+            }
+        }
+    }
+
+    private static void topUp(Stave store) {
+        int[] next = {2};
+        for (byte[] value : List.of(VALUE, new byte[0])) {
+            assertThrows(StoreFullException.class, () -> {
+                while (true) {
+                    store.put(key(-next[0]++), value);
+                }
+            });
+        }
     }
 
     @Test
@@ -70,6 +96,86 @@ class FreeingCommitsTest {
         }
         leased.forEach(job -> store.apply(new Batch().delete(key(MOVED + job)).put(COUNTER, key(job))));
         return leased.size();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {60_000, 150_000, 400_000})
+    void jobsThatAreLongerThanTheShareForDeletesAreDrained(int length) {
+        try (Stave store = Engine.open(SmallDisk.of(16 << 20), AUTOMATIC, false)) {
+            int jobs = fillWith(store, () -> new byte[length]);
+            topUp(store);
+            assertEquals(jobs, drain(store, jobs));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void longMoveBorrowsOnlyIfAMergeCanReturnTheSpace(boolean linked) {
+        SimulatedDirectory large = SmallDisk.of(16 << 20);
+        StoreDirectory directory = (StoreDirectory) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {StoreDirectory.class}, (proxy, method, arguments) -> {
+                    try {
+                        return method.getName().equals("isLinked") ? linked : method.invoke(large, arguments);
+                    } catch (InvocationTargetException e) {
+                        throw e.getCause();
+                    }
+                });
+        try (Stave store = Engine.open(directory, MANUAL, true)) {
+            fillWith(store, () -> new byte[240_000]);
+            topUp(store);
+            Batch first = new Batch().delete(key(0)).put(key(MOVED), new byte[240_000]);
+            Batch second = new Batch().delete(key(2)).put(key(MOVED + 2), new byte[240_000]);
+            if (linked) {
+                assertThrows(StoreFullException.class, () -> store.apply(first));
+                return;
+            }
+            store.apply(first);
+            assertThrows(StoreFullException.class, () -> store.apply(second));
+            store.merge();
+            assertTrue(store.apply(second).applied());
+        }
+    }
+
+    @Test
+    void compressedJobsAreMovedAndShortened() {
+        Random random = new Random(1);
+        Supplier<byte[]> halfRandom = () -> {
+            byte[] value = new byte[2000];
+            random.nextBytes(value);
+            return Arrays.copyOf(value, 4000);
+        };
+        try (Stave store = Engine.open(disk, MANUAL.compression(Compression.ZSTD), true)) {
+            for (int i = 0; i < 200; i++) {
+                store.put(key(i), halfRandom.get());
+            }
+            store.merge();
+            assertTrue(store.stats().space().liveBytes() < 200 * 3000, "the values are not compressed");
+            fill(store, 1000, 1);
+            topUp(store);
+
+            assertTrue(store.apply(new Batch().delete(key(0)).put(key(MOVED), halfRandom.get()))
+                    .applied());
+            assertTrue(store.put(key(1), new byte[3000]) > 0);
+            assertThrows(StoreFullException.class, () -> store.put(key(2), new byte[5000]));
+        }
+    }
+
+    @Test
+    void shortValueReplacesABlob() {
+        try (Stave store = Engine.open(disk, MANUAL.blobThreshold(50_000), true)) {
+            store.put(key(MOVED), new byte[100_000]);
+            fillCompletely(store);
+            assertTrue(store.put(key(MOVED), new byte[1000]) > 0);
+        }
+    }
+
+    @Test
+    void dropMayLeaveAMarker() {
+        try (Stave store = Engine.open(disk, MANUAL, true)) {
+            fillCompletely(store);
+            assertTrue(store.apply(new Batch().dropRange(key(0), key(9)).put(COUNTER, key(9)))
+                    .applied());
+        }
     }
 
     @Test
