@@ -209,13 +209,23 @@ public final class Blobs {
 
     /** Throws unless the store is open, accepts writes, and has space for {@code bytes}. */
     void admit(long bytes) throws IOException {
+        ensureWritable();
+        space.checkFile(bytes);
+    }
+
+    /** Like {@link #admit}, for the next chunk of a value of unknown length. */
+    void admitStreamed(long written, long chunk) throws IOException {
+        ensureWritable();
+        space.checkStream(written, chunk);
+    }
+
+    private void ensureWritable() {
         ensureOpen();
         try {
             errorHandler.check();
         } catch (StoreFailedException e) {
             throw errorHandler.reported(e);
         }
-        space.checkFile(bytes);
     }
 
     private void ensureOpen() {

@@ -141,7 +141,11 @@ final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
         try {
             while (buffer.remaining() >= Math.max(1, minBytes)) {
                 int chunk = Math.min(chunkLength, buffer.remaining());
-                blobs.admit(chunk);
+                if (expected == UNKNOWN) {
+                    blobs.admitStreamed((long) chunks * chunkLength, chunk);
+                } else {
+                    blobs.admit(chunk);
+                }
                 int unused = to.write(chunks, buffer.slice(buffer.position(), chunk));
                 chunks++;
                 buffer.position(buffer.position() + chunk);

@@ -66,6 +66,8 @@ public final class DiskSpace {
      */
     private static final int ASSURED_SHARE = 8;
 
+    private static final long MAX_LEFT_BY_STREAMS = 1 << 20;
+
     private final StoreDirectory directory;
     private final LiveSegments segments;
     private final SegmentSizing sizing;
@@ -353,6 +355,20 @@ public final class DiskSpace {
         long forFiles = all - shares.floorForPuts();
         if (bytes > forFiles) {
             throw refuse(bytes, bytes, forFiles, false);
+        }
+    }
+
+    /**
+     * Like {@link #checkFile}, for the next chunk of a value of unknown length. Such a value stops early, or it would
+     * fail other puts with all the space that it holds until it is refused.
+     */
+    public void checkStream(long written, long chunk) throws IOException {
+        DiskShares shares = shares();
+        long all = freeFor(chunk, shares);
+        report(shares, all);
+        long forStreams = all - shares.floorForPuts() - Math.min(shares.deletes(), MAX_LEFT_BY_STREAMS);
+        if (chunk > forStreams) {
+            throw refuse(written + chunk, written + chunk, written + forStreams, false);
         }
     }
 

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Batch;
 import io.stave.Durability;
+import io.stave.Options;
 import io.stave.Stave;
 import io.stave.StoreFullException;
 import io.stave.engine.Engine;
@@ -19,6 +20,7 @@ import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.QuietLog;
 import io.stave.engine.write.WriteRequest;
+import java.io.InputStream;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.AfterEach;
@@ -56,6 +58,29 @@ class RefusedWritesTest {
         return assertInstanceOf(
                 StoreFullException.class,
                 assertThrows(CompletionException.class, write::join).getCause());
+    }
+
+    @Test
+    void endlessStreamLeavesRoomForOtherPuts() {
+        Options options = MANUAL.blobThreshold(20_000).blobChunkLength(4096);
+        try (Stave other = Engine.open(SmallDisk.of(2 << 20), options, true)) {
+            long[] minSpare = {Long.MAX_VALUE};
+            InputStream endless = new InputStream() {
+                @Override
+                public int read() {
+                    return 0;
+                }
+
+                @Override
+                public int read(byte[] into, int offset, int length) {
+                    minSpare[0] = Math.min(minSpare[0], other.health().disk().spareBytes());
+                    return Math.min(length, 4096);
+                }
+            };
+            StoreFullException full = assertThrows(StoreFullException.class, () -> other.put(key(0), endless));
+            assertTrue(minSpare[0] > 2 * VALUE.length, minSpare[0] + " bytes were left");
+            assertTrue(full.usable().orElseThrow() > 1 << 20, full.getMessage());
+        }
     }
 
     @ParameterizedTest
