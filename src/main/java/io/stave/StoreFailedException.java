@@ -38,6 +38,9 @@ public final class StoreFailedException extends StaveException {
         if (cause instanceof OutOfMemoryError) {
             return "give the process more memory";
         }
+        if (cause instanceof LinkageError) {
+            return "restart the JVM"; // it does not retry a class that has failed to load
+        }
         return cause instanceof CorruptionException ? "run 'stave repair --dry-run' on it" : "check the disk";
     }
 }

@@ -168,7 +168,7 @@ public final class EventDispatcher implements AutoCloseable {
         JfrEvents.stop(store, failure);
         logger.error(
                 "the store has stopped writing: " + failure
-                        + ". Reads still work. To recover, close the store, check the disk, and open it again.",
+                        + ". Reads still work. To recover, close the store, fix that cause, and open it again.",
                 failure);
         enqueue(each -> each.stopped(new StoreFailedException(failure)));
     }

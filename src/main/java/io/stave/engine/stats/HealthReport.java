@@ -69,7 +69,7 @@ public final class HealthReport {
         if (cause != null) {
             problems.add(
                     "The store " + store + " has stopped writing after a failure: " + cause
-                            + ". Reads still work. Close it, check the disk, and reopen it to recover the acknowledged writes.");
+                            + ". Reads still work. Close it, fix that cause, and reopen it to recover the acknowledged writes.");
         }
     }
 

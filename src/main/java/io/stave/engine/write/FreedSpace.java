@@ -64,7 +64,8 @@ final class FreedSpace {
             Segment segment = entry.getKey();
             if (!segment.damaged() && !homes.contains(segment.id())) {
                 // The puts may go to an unsealed segment again.
-                long max = segment.state() == Segment.State.SEALED ? length : length - MergeSpace.maxBytesToCopy(segment);
+                long max =
+                        segment.state() == Segment.State.SEALED ? length : length - MergeSpace.maxBytesToCopy(segment);
                 loan = Math.max(loan, Math.min(max, entry.getValue()));
             }
         }
@@ -101,6 +102,7 @@ final class FreedSpace {
         }
         deletesUnknown |= tombstone;
         long stored = segment.length() - segment.compression().dictionaryBytes();
-        return found.length + (long) ((double) found.length * segment.compression().savedBytes() / stored);
+        return found.length
+                + (long) ((double) found.length * segment.compression().savedBytes() / stored);
     }
 }

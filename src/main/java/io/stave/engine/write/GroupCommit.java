@@ -135,8 +135,8 @@ public final class GroupCommit {
                 controller.admit(records.bytes(), log.diskIsLow());
             }
             manifestEditor.reserveUpTo(records.lastSequence());
-            Segment segment =
-                    NoInline.get(() -> log.append(records, group.force(), group.urgentBytes + group.toleratedBytes, group.loan));
+            Segment segment = NoInline.get(
+                    () -> log.append(records, group.force(), group.urgentBytes + group.toleratedBytes, group.loan));
             boolean force = group.force() || needsSync(records);
             if (force) {
                 long start = Platform.nanoTime();
