@@ -12,7 +12,7 @@
  *                                 VirtualScheduler
  * </pre>
  *
- * A new feature joins by adding an {@link io.stave.simulation.Operation}, and a {@link io.stave.simulation.Milestone}
- * for each state that is hard to reach.
+ * A new feature joins by adding an {@link io.stave.simulation.Operation}, a {@link io.stave.simulation.Check} for each
+ * promise, and a {@link io.stave.simulation.Milestone} for each state that is hard to reach.
  */
 package io.stave.simulation;
