@@ -1,8 +1,6 @@
 package io.stave.engine.drop;
 
 import io.stave.engine.common.KeyBytes;
-import io.stave.engine.drop.Purge.Part;
-import io.stave.engine.drop.Purge.Position;
 import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.keydir.Fingerprint;
@@ -21,7 +19,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Function;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,7 +34,7 @@ final class HiddenKeys {
     /** The most that one step reads of the newer segments, in multiples of its own size. */
     private static final int NEWER_STEPS = 4;
 
-    private record Put(KeyBytes key, int segment, int offset, int length, long sequence, Part part) {}
+    private record Put(KeyBytes key, int segment, int offset, int length, long sequence, int part) {}
 
     /**
      * What the tombstones of a step are weighed by.
@@ -45,25 +44,8 @@ final class HiddenKeys {
      */
     record Cost(long bytes, boolean worthMerging) {}
 
-    /**
-     * The puts that were left in the keydir because a snapshot sees them.
-     *
-     * @param bytes their total length, without those that an older drop counts
-     * @param blobBytes the same for their blobs
-     */
-    record Withheld(long keys, long bytes, long blobBytes, long newestSequence) {
-        static final Withheld NONE = new Withheld(0, 0, 0, 0);
-
-        Withheld plus(Withheld other) {
-            return new Withheld(
-                    keys + other.keys,
-                    bytes + other.bytes,
-                    blobBytes + other.blobBytes,
-                    Math.max(newestSequence, other.newestSequence));
-        }
-    }
-
     private final Drop newest;
+    private final List<Part> parts;
     private final int maxKeys;
     private final List<Put> puts = new ArrayList<>();
     private int keys;
@@ -74,7 +56,8 @@ final class HiddenKeys {
     @SuppressWarnings("UnusedVariable")
     private long prefetched; // keeps the prefetch loads from being optimized away
 
-    private HiddenKeys(Drop newest, int maxKeys) {
+    private HiddenKeys(Drop newest, List<Part> parts, int maxKeys) {
+        this.parts = parts;
         this.maxKeys = maxKeys;
         this.newest = newest;
     }
@@ -83,29 +66,31 @@ final class HiddenKeys {
      * Reads the next step. Only older segments count, or a writer that fills the range again could stay ahead of the
      * walk forever.
      *
+     * @param newest the newest drop of all parts
      * @param maxKeys includes the keys that are not hidden
      */
-    static HiddenKeys find(LiveKeys store, Purge purge, int maxKeys) {
-        HiddenKeys found = new HiddenKeys(purge.newest(), maxKeys);
-        byte[] from = purge.next().key();
-        for (int i = purge.next().part(); i < purge.parts().size() && found.end == null; i++, from = null) {
+    static HiddenKeys find(LiveKeys store, Drop newest, List<Part> parts, Position start, int maxKeys) {
+        HiddenKeys found = new HiddenKeys(newest, parts, maxKeys);
+        byte[] from = start.key();
+        for (int i = start.part(); i < parts.size() && found.end == null; i++, from = null) {
             if (found.isFull()) {
                 found.end = new Position(i, null);
             } else {
-                byte[] stop = found.walk(store, purge.parts().get(i), from);
+                byte[] stop = found.walk(store, i, from);
                 found.end = stop == null ? null : new Position(i, stop);
             }
         }
         return found;
     }
 
-    private byte @Nullable [] walk(LiveKeys store, Part part, byte @Nullable [] from) {
+    private byte @Nullable [] walk(LiveKeys store, int index, byte @Nullable [] from) {
+        Part part = parts.get(index);
         int before = keys;
         byte[] stop = store.walkRecords(
-                from == null ? part.range : part.range.startAt(from),
-                part.delegate,
-                segment -> isOlder(segment, part.drop),
-                record -> add(record, part));
+                from == null ? part.range() : part.range().startAt(from),
+                part.delegate(),
+                segment -> isOlder(segment, part.drop()),
+                record -> add(record, index));
         keys = Math.max(keys, before + 1); // an empty part takes a seek too
         return stop;
     }
@@ -118,13 +103,13 @@ final class HiddenKeys {
         return keys >= maxKeys || bytes > STEP_BYTES;
     }
 
-    private boolean add(MergedKeys record, Part part) {
+    private boolean add(MergedKeys record, int part) {
         if (isFull()) {
             return false;
         }
         keys++;
         bytes += record.key().length;
-        if (!record.tombstone() && record.sequence() < part.drop.sequence()) {
+        if (!record.tombstone() && record.sequence() < parts.get(part).drop().sequence()) {
             puts.add(new Put(
                     KeyBytes.of(record.key()),
                     record.segment(),
@@ -136,14 +121,14 @@ final class HiddenKeys {
         return true;
     }
 
-    /** Leaves out the keys whose removal from the keydir would take an undo entry. */
-    void withhold(Function<Purge.Part, SeenRecords> seen, ReadPath reads, KeydirUpdater keydir) {
+    /** Leaves out the keys whose removal from the keydir would take an undo entry. {@code seen} is by part. */
+    void withhold(IntFunction<SeenRecords> seen, ReadPath reads, KeydirUpdater keydir) {
         Location at = new Location();
         puts.removeIf(put -> {
             if (!seen.apply(put.part).include(put.key, put.sequence) || !isInKeydir(put, reads, at)) {
                 return false;
             }
-            Drop older = put.part.older;
+            Drop older = parts.get(put.part).older();
             boolean counted = older != null
                     && put.sequence < older.sequence()
                     && older.range().contains(put.key.array());
@@ -222,9 +207,19 @@ final class HiddenKeys {
         int outsideHome = 0;
         for (Put put : puts) {
             length += 2L * RecordFormat.length(put.key.length(), 0, false);
-            outsideHome += put.segment == (int) put.part.drop.segmentId() ? 0 : 1;
+            outsideHome += put.segment == (int) parts.get(put.part).drop().segmentId() ? 0 : 1;
         }
         return new Cost(length, outsideHome > maxKeys / 8);
+    }
+
+    /** The indexes of the parts whose delegate covers one of the keys. */
+    IntStream partsWithDelegatedKeys() {
+        return puts.stream().filter(this::isDelegated).mapToInt(Put::part).distinct();
+    }
+
+    private boolean isDelegated(Put put) {
+        Drop delegate = parts.get(put.part).delegate();
+        return delegate != null && delegate.range().contains(put.key.array());
     }
 
     /**
@@ -245,10 +240,6 @@ final class HiddenKeys {
             prefetched += reads.prefetch(batch.size(), i -> highs[i]);
             for (int i = 0; i < batch.size(); i++) {
                 Put put = batch.get(i);
-                Drop delegate = put.part.delegate;
-                if (delegate != null && delegate.range().contains(put.key.array())) {
-                    put.part.delegate = null; // a released put no longer shadows the older ones of its key
-                }
                 at.segment = put.segment;
                 at.offset = put.offset;
                 keydir.release(highs[i], lows[i], put.key, at, put.sequence);

@@ -123,7 +123,7 @@ final class Pass {
     private boolean tryStep(Purge purge) {
         context.ensureOpen.run();
         try {
-            HiddenKeys step = HiddenKeys.find(context.queries.keys(), purge, stepKeys);
+            HiddenKeys step = purge.nextStep(context.queries.keys(), stepKeys);
             if (!policy.ignoresSnapshots(purge)) {
                 SeenRecords seen = snapshots.seenBefore(purge.oldest().sequence());
                 step.withhold(part -> seen, reads, context.keydir);
@@ -173,6 +173,7 @@ final class Pass {
             context.store.manifestEditor.giveUpChanges(
                     unfinished.get(unfinished.size() - 1).sequence());
         }
+        purge.endDelegationFor(step);
         step.release(reads, context.keydir);
         purge.released(step, policy.now());
         if (step.end() == null) {

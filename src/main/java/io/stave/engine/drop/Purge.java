@@ -1,11 +1,10 @@
 package io.stave.engine.drop;
 
-import io.stave.engine.drop.HiddenKeys.Withheld;
 import io.stave.engine.format.segment.Drop;
+import io.stave.engine.query.range.LiveKeys;
 import io.stave.engine.query.snapshot.DelayedDrop;
 import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.Segment;
-import io.stave.internal.Bounds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -41,32 +40,6 @@ final class Purge {
         /** The walk writes a tombstone for each key. */
         TOMBSTONES,
         FINISHED
-    }
-
-    /** A range, and the newest drop of the purge that covers it. That one hides all that the others do there. */
-    static final class Part {
-        final Bounds range;
-        final Drop drop;
-
-        /** The older drop that was its delegate at first, if any. */
-        final @Nullable Drop older;
-
-        /** See {@link Delegation}. */
-        @Nullable
-        Drop delegate;
-
-        Part(Bounds range, Drop drop, @Nullable Drop delegate) {
-            this.range = range;
-            this.drop = drop;
-            this.older = delegate;
-            this.delegate = delegate;
-        }
-    }
-
-    /** A place in a walk: the index of a part, and the key at which to continue, or null for its start. */
-    @SuppressWarnings("ArrayRecordComponent") // never compared
-    record Position(int part, byte @Nullable [] key) {
-        static final Position START = new Position(0, null);
     }
 
     /** Oldest first. All or none are silent, and no open snapshot is between two of them. */
@@ -112,7 +85,7 @@ final class Purge {
             cut.add(new Part(piece.range(), piece.drop(), delegation.find(piece.from(), oldest())));
         }
         parts = cut;
-        cut.forEach(part -> delegation.begun(part.drop));
+        cut.forEach(part -> delegation.begun(part.drop()));
     }
 
     List<Drop> drops() {
@@ -142,14 +115,20 @@ final class Purge {
 
     // ---- walks
 
-    Position next() {
-        return Objects.requireNonNull(next);
+    /** Reads the next step, of at most this many keys, hidden or not. */
+    HiddenKeys nextStep(LiveKeys store, int maxKeys) {
+        return HiddenKeys.find(store, newest(), parts, Objects.requireNonNull(next), maxKeys);
     }
 
     /** Whether this step is all that is left. */
     @SuppressWarnings("ReferenceEquality") // identity is meant
     boolean consistsOf(HiddenKeys step) {
         return next == done && step.end() == null;
+    }
+
+    /** Call this before the step's keys are released: a released put no longer shadows the older ones of its key. */
+    void endDelegationFor(HiddenKeys step) {
+        step.partsWithDelegatedKeys().forEach(i -> parts.set(i, parts.get(i).withoutDelegate()));
     }
 
     /** Advances past a step whose keys were released. */

@@ -11,7 +11,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 
 /** Walks the unfinished drops like a purge, but only adds up what one would turn into garbage. */
@@ -26,11 +25,12 @@ final class PurgeForecast {
         for (Purge purge : PurgeQueue.combine(drops)) {
             purge.begin(new Delegation(Long.MAX_VALUE));
             // Unlike in a real purge, a snapshot may be between two of these drops.
-            Map<Purge.Part, SeenRecords> seen = new HashMap<>();
-            purge.parts().forEach(part -> seen.put(part, queries.snapshots().seenBefore(part.drop.sequence())));
+            List<SeenRecords> seen = purge.parts().stream()
+                    .map(part -> queries.snapshots().seenBefore(part.drop().sequence()))
+                    .toList();
             while (!purge.isPostponed() && purge.phase() != Purge.Phase.FINISHED) {
-                HiddenKeys step = HiddenKeys.find(queries.keys(), purge, stepKeys);
-                step.withhold(part -> Objects.requireNonNull(seen.get(part)), reads, keydir);
+                HiddenKeys step = purge.nextStep(queries.keys(), stepKeys);
+                step.withhold(seen::get, reads, keydir);
                 step.addLiveBytes(reads, garbage);
                 purge.wrote(step);
             }
