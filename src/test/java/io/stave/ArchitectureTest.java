@@ -154,7 +154,6 @@ class ArchitectureTest {
         Set<String> ofRealFiles = Set.of(
                 "PinnedDirectory",
                 "PositionalChannel",
-                "TransferBuffers",
                 "UninterruptibleMapper",
                 "UnpackedLibraries");
         Set<String> callers = classesCalling(ENGINE, calls);

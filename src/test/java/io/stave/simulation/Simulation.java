@@ -101,7 +101,7 @@ final class Simulation {
                 failure, run.log, run.reached, run.ledger, run.hardware.trace(), run.calls, run.scheduler.nanos());
     }
 
-    /** Otherwise a run would take more locks if it is the first in its JVM to need the library or another buffer. */
+    /** Otherwise a run would differ if it is the first in its JVM to need the library or another buffer. */
     static void initializeSharedState() {
         Dictionary.requireLibrary("The simulation", Path.of(""));
         for (TransferBuffers pool : List.of(TransferBuffers.SHARED, TransferBuffers.LONG)) {

@@ -1,10 +1,9 @@
 package io.stave.engine.io;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.stave.engine.lock.Mutex;
+import io.stave.engine.lock.Interrupts;
 import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
-import java.util.concurrent.locks.Condition;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -16,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * every thread that ever did I/O. The buffers here are shared by all threads and stores, allocated on demand and never
  * freed.
  *
- * <p>Thread-safe. A buffer is borrowed for the duration of one method, and no reference to it may outlive that.
+ * <p>Thread-safe and lock-free. A buffer is borrowed for the duration of one method, and no reference to it may outlive that.
  */
 public final class TransferBuffers {
 
@@ -35,26 +34,27 @@ public final class TransferBuffers {
     /** The capacity of an overflow buffer. Small, because the JDK caches as much native memory for the thread. */
     static final int OVERFLOW_LENGTH = 16 * 1024;
 
+    private static final long POLL_NANOS = 100_000;
+
     private final int maxBuffers;
     private final int length;
     private final IntFunction<ByteBuffer> allocator;
-    private final Mutex lock = new Mutex();
-    private final Condition returned = lock.newCondition();
 
-    @GuardedBy("lock")
-    private final ArrayDeque<ByteBuffer> free;
+    /** The unused buffers, in any slots. */
+    private final AtomicReferenceArray<@Nullable ByteBuffer> free;
 
-    @GuardedBy("lock")
-    private int allocated;
+    /** The number of buffers, including those that are being allocated. */
+    private final AtomicInteger claimed = new AtomicInteger();
 
-    @GuardedBy("lock")
-    private int allocating;
+    private volatile boolean hasBuffer;
 
     TransferBuffers(int maxBuffers, int length, IntFunction<ByteBuffer> allocator) {
         this.maxBuffers = maxBuffers;
         this.length = length;
         this.allocator = allocator;
-        this.free = new ArrayDeque<>(maxBuffers);
+        this.free = new AtomicReferenceArray<>(maxBuffers);
+        // The first use of each access allocates, which must not lose a buffer on a full heap (I22).
+        boolean unused = free.compareAndSet(0, free.get(0), null);
     }
 
     /**
@@ -65,58 +65,50 @@ public final class TransferBuffers {
      * @throws OutOfMemoryError if the pool has no buffer at all and cannot allocate one
      */
     public ByteBuffer acquire() {
-        lock.lock();
-        try {
-            if (!free.isEmpty()) {
-                return free.pop();
-            }
-            if (allocated + allocating == maxBuffers) {
-                return ByteBuffer.allocate(OVERFLOW_LENGTH);
-            }
-            allocating++;
-        } finally {
-            lock.unlock();
+        ByteBuffer buffer = poll();
+        if (buffer != null) {
+            return buffer;
         }
-        return grow();
+        for (int count = claimed.get(); count < maxBuffers; count = claimed.get()) {
+            if (claimed.compareAndSet(count, count + 1)) {
+                return grow();
+            }
+        }
+        return ByteBuffer.allocate(OVERFLOW_LENGTH);
     }
 
-    /** Allocates outside the lock, because the JDK retries for half a second before it fails. */
+    /** May miss a buffer that is released meanwhile. */
+    private @Nullable ByteBuffer poll() {
+        for (int slot = 0; slot < maxBuffers; slot++) {
+            ByteBuffer buffer = free.get(slot);
+            if (buffer != null && free.compareAndSet(slot, buffer, null)) {
+                return buffer;
+            }
+        }
+        return null;
+    }
+
     private ByteBuffer grow() {
-        ByteBuffer buffer = null;
         try {
-            buffer = allocator.apply(length);
+            ByteBuffer buffer = allocator.apply(length);
+            hasBuffer = true;
             return buffer;
         } catch (OutOfMemoryError e) {
-            return awaitReturned(e);
-        } finally {
-            endAllocation(buffer);
-        }
-    }
-
-    private void endAllocation(@Nullable ByteBuffer buffer) {
-        lock.lock();
-        try {
-            allocating--;
-            allocated += buffer == null ? 0 : 1;
-        } finally {
-            lock.unlock();
+            claimed.decrementAndGet();
+            if (!hasBuffer) {
+                throw e;
+            }
+            return awaitReleased();
         }
     }
 
     /** An overflow buffer would not help here: the JDK would need direct memory to transfer it. */
-    private ByteBuffer awaitReturned(OutOfMemoryError failure) {
-        lock.lock();
-        try {
-            if (allocated == 0) {
-                throw failure;
-            }
-            while (free.isEmpty()) {
-                returned.awaitUninterruptibly();
-            }
-            return free.pop();
-        } finally {
-            lock.unlock();
+    private ByteBuffer awaitReleased() {
+        ByteBuffer buffer;
+        while ((buffer = poll()) == null) {
+            Interrupts.sleepThrough(POLL_NANOS);
         }
+        return buffer;
     }
 
     /** Takes back a buffer from {@link #acquire}. */
@@ -124,12 +116,11 @@ public final class TransferBuffers {
         if (!buffer.isDirect()) {
             return;
         }
-        lock.lock();
-        try {
-            free.push(buffer.clear());
-            returned.signal();
-        } finally {
-            lock.unlock();
+        buffer.clear();
+        int slot = 0;
+        // There are as many slots as buffers, so one is always empty.
+        while (free.get(slot) != null || !free.compareAndSet(slot, null, buffer)) {
+            slot = (slot + 1) % maxBuffers;
         }
     }
 }

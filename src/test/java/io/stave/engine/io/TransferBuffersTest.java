@@ -9,7 +9,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.engine.support.Background;
 import java.nio.ByteBuffer;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class TransferBuffersTest {
@@ -59,6 +64,27 @@ class TransferBuffersTest {
         waiter.awaitWaiting();
         pool.release(only);
         assertSame(only, waiter.join());
+    }
+
+    @Test
+    void concurrentThreadsNeverShareOrLoseABuffer() throws Exception {
+        Set<ByteBuffer> inUse = Collections.synchronizedSet(Collections.newSetFromMap(new IdentityHashMap<>()));
+        List<Background<Boolean>> threads = Stream.generate(() -> Background.run(() -> {
+                    for (int i = 0; i < 20_000; i++) {
+                        ByteBuffer buffer = pool.acquire();
+                        assertTrue(inUse.add(buffer));
+                        inUse.remove(buffer);
+                        pool.release(buffer);
+                    }
+                    return true;
+                }))
+                .limit(3)
+                .toList();
+        for (Background<Boolean> thread : threads) {
+            assertTrue(thread.join());
+        }
+        assertTrue(pool.acquire().isDirect() && pool.acquire().isDirect());
+        assertFalse(pool.acquire().isDirect());
     }
 
     @Test
