@@ -36,7 +36,7 @@ public final class EagerInitialization {
             "io.stave.engine.transaction.Backend$Memory",
             "io.stave.engine.transaction.RetryLoop",
             "io.stave.engine.write.Write$Condition",
-            "io.stave.engine.write.WriteRequest$State",
+            "io.stave.engine.write.Waiter$State",
             // Loading a class allocates, and these wait for or wake other threads on a full heap (I22).
             "io.stave.engine.common.Futures",
             "io.stave.engine.lock.Interrupts",

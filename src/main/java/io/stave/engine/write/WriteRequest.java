@@ -8,8 +8,6 @@ import io.stave.WriteOptions;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.segment.Drop;
 import io.stave.engine.keydir.Fingerprint;
-import io.stave.engine.lock.Interrupts;
-import io.stave.engine.lock.Platform;
 import io.stave.engine.log.GroupRecords;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.read.VersionedValue;
@@ -22,19 +20,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An atomic request to the {@link WriteQueue} (I5): a batch, or a single write treated as a batch of one. It belongs to
- * one call, whose thread blocks here until its group has finished.
+ * one call, whose thread is a {@link Waiter} until its group has finished.
  *
  * <p>Records are normally copied into the gathering group under the lock. A large request would hold the lock too long,
  * so it is copied beforehand into a buffer that becomes a group of its own, and only its sequences are filled in under
  * the lock.
  */
-public final class WriteRequest {
+public final class WriteRequest extends Waiter {
 
     /** A request above this size becomes a group of its own. */
     public static final int LARGE = GroupRecords.CAPACITY / 4;
-
-    /** Spins before parking: about as long as an unsynced group takes to commit. */
-    private static final int SPINS = 500;
 
     private final Durability durability;
     private final int count;
@@ -95,22 +90,6 @@ public final class WriteRequest {
     private boolean absent;
     private @Nullable WriteGroup dependsOn;
     private int failedCondition = BatchResult.NONE;
-
-    /** What the request's thread should do next. */
-    private enum State {
-        WAIT,
-        LEAD,
-        RETURN
-    }
-
-    // Set when the request starts waiting for a group, and when that group finishes.
-    private @Nullable Thread thread;
-    private volatile State state = State.WAIT;
-    private @Nullable RuntimeException failure;
-
-    /** The next request waiting for the same group. */
-    @Nullable
-    WriteRequest next;
 
     private WriteRequest(
             Durability durability,
@@ -502,68 +481,12 @@ public final class WriteRequest {
 
     /** Registers the calling thread as a waiter of the group, before it calls {@link #await}. */
     void awaits(WriteGroup group) {
-        thread = Thread.currentThread();
-        if (state != State.WAIT) { // only on a retry; a volatile write costs more than a read
-            state = State.WAIT;
-        }
-        next = null;
+        beginWait();
         group.addWaiting(this);
     }
-
-    // ---- waiting
 
     /** Called after the lock is released, if the request has to wait for a group. */
     void admitted() {
         onAdmission.run();
-    }
-
-    /**
-     * Waits for the group to finish, running {@code lead} if this thread becomes the leader. Returns the group's
-     * failure, or null. The wait is uninterruptible because the caller must learn the outcome of its write (I13); the
-     * interrupt flag is restored afterwards.
-     *
-     * @param spin whether to spin for the few microseconds that an unsynced group takes
-     */
-    @Nullable
-    RuntimeException await(Runnable lead, boolean spin) {
-        boolean interrupted = false;
-        int spins = spin ? SPINS : 0;
-        while (state != State.RETURN) {
-            if (state == State.LEAD) {
-                state = State.WAIT;
-                lead.run();
-            } else if (spins > 0) {
-                spins--;
-                Thread.onSpinWait();
-            } else {
-                Platform.park(this, Long.MAX_VALUE);
-                interrupted |= Thread.interrupted();
-            }
-        }
-        Interrupts.restore(interrupted);
-        return failure;
-    }
-
-    /** Makes the waiting thread the leader. */
-    void makeLeader() {
-        wake(State.LEAD);
-    }
-
-    /** Wakes this request and all that follow it in the list. {@code why} is the failure, or null on success. */
-    void endAll(@Nullable RuntimeException why) {
-        for (WriteRequest each = this; each != null; ) {
-            WriteRequest behind = each.next; // read first: a woken thread may retry with the same request
-            each.failure = why;
-            each.wake(State.RETURN);
-            each = behind;
-        }
-    }
-
-    private void wake(State now) {
-        Thread waiting = thread;
-        state = now;
-        if (waiting != Thread.currentThread()) {
-            Platform.unpark(waiting);
-        }
     }
 }
