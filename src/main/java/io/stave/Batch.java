@@ -1,6 +1,7 @@
 package io.stave;
 
 import io.stave.internal.Bounds;
+import io.stave.internal.Constants;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -115,7 +116,7 @@ public final class Batch {
 
     /** Creates an empty batch. */
     public Batch() {
-        this.maxBytes = Stave.MAX_BATCH_BYTES;
+        this.maxBytes = Constants.MAX_BATCH_BYTES;
     }
 
     /**
@@ -150,7 +151,7 @@ public final class Batch {
 
     /** Adds a put like {@link #put(byte[], byte[], WriteOptions)}, reading the buffers from position to limit. */
     public Batch put(ByteBuffer key, ByteBuffer value, WriteOptions options) {
-        boolean blob = value.remaining() > Stave.MAX_VALUE_LENGTH;
+        boolean blob = value.remaining() > Constants.MAX_VALUE_LENGTH;
         int valueLength = blob ? BLOB_REFERENCE : value.remaining();
         if (options.durability() != null) {
             throw new IllegalArgumentException("durability is chosen for the whole batch when it is applied, "
@@ -350,7 +351,7 @@ public final class Batch {
      * other writes for about a microsecond per condition when the records are in memory.
      *
      * @param key the key, 1 to {@value Stave#MAX_KEY_LENGTH} bytes
-     * @param expectedVersion the required version, or {@link Stave#NO_VERSION} if the key must be absent
+     * @param expectedVersion the required version, or {@link Constants#NO_VERSION} if the key must be absent
      * @return this batch
      * @throws IllegalArgumentException if the key length is out of range, the version is negative, or the batch would
      *     exceed its size limit
@@ -363,11 +364,11 @@ public final class Batch {
      * Adds a condition like {@link #require(byte[], long)}.
      *
      * @param key the key, from position to limit
-     * @param expectedVersion the required version, or {@link Stave#NO_VERSION} if the key must be absent
+     * @param expectedVersion the required version, or {@link Constants#NO_VERSION} if the key must be absent
      * @return this batch
      */
     public Batch require(ByteBuffer key, long expectedVersion) {
-        if (expectedVersion < Stave.NO_VERSION) {
+        if (expectedVersion < Constants.NO_VERSION) {
             throw new IllegalArgumentException("version must not be negative: " + expectedVersion);
         }
         long length = checkFits(key, 0, "condition");
@@ -500,8 +501,8 @@ public final class Batch {
     /** Validates the lengths before anything is added, and returns the size of the new entry. */
     private long checkFits(ByteBuffer key, int more, String what) {
         int keyLength = key.remaining();
-        if (keyLength < 1 || keyLength > Stave.MAX_KEY_LENGTH) {
-            throw new IllegalArgumentException("key must be 1 to " + Stave.MAX_KEY_LENGTH + " bytes, got " + keyLength);
+        if (keyLength < 1 || keyLength > Constants.MAX_KEY_LENGTH) {
+            throw new IllegalArgumentException("key must be 1 to " + Constants.MAX_KEY_LENGTH + " bytes, got " + keyLength);
         }
         return checkFits(RECORD_HEADER + keyLength + (long) more, what);
     }

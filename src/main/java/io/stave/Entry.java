@@ -1,5 +1,6 @@
 package io.stave;
 
+import io.stave.internal.Constants;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Objects;
@@ -43,7 +44,7 @@ public final class Entry {
     public Entry(byte[] key, byte[] value, long version, @Nullable Instant expiry) {
         this.key = Objects.requireNonNull(key, "key");
         this.value = Objects.requireNonNull(value, "value");
-        if (version <= Stave.NO_VERSION) {
+        if (version <= Constants.NO_VERSION) {
             throw new IllegalArgumentException("version must be at least 1: " + version);
         }
         this.version = version;

@@ -1,5 +1,6 @@
 package io.stave;
 
+import io.stave.internal.Constants;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Objects;
@@ -79,7 +80,7 @@ public final class Options {
         Durability durability = Durability.SYNC;
         long segmentLength = 256 * MIB;
         int asyncBytes = (int) (8 * MIB);
-        long batchBytes = Stave.MAX_BATCH_BYTES;
+        long batchBytes = Constants.MAX_BATCH_BYTES;
         boolean createIfMissing = true;
         boolean warmUp = true;
         RecoveryProgress recoveryProgress = RecoveryProgress.NONE;
@@ -87,7 +88,7 @@ public final class Options {
         MergePolicy mergePolicy = MergePolicy.automatic();
         long snapshotBytes = 80 * MIB;
         StoreListener listener = StoreListener.NONE;
-        int blobThreshold = Stave.MAX_VALUE_LENGTH;
+        int blobThreshold = Constants.MAX_VALUE_LENGTH;
         int blobChunkLength = (int) (8 * MIB);
         Duration uploadLifetime = Duration.ofDays(7);
 
@@ -273,8 +274,8 @@ public final class Options {
     }
 
     static void checkBatchBytes(String name, long bytes) {
-        if (bytes < Stave.MAX_BATCH_BYTES || bytes > MAX_BATCH_BYTES) {
-            throw outOfRange(name, bytes, Stave.MAX_BATCH_BYTES, MAX_BATCH_BYTES);
+        if (bytes < Constants.MAX_BATCH_BYTES || bytes > MAX_BATCH_BYTES) {
+            throw outOfRange(name, bytes, Constants.MAX_BATCH_BYTES, MAX_BATCH_BYTES);
         }
     }
 
@@ -453,8 +454,8 @@ public final class Options {
      * @throws IllegalArgumentException if out of range
      */
     public Options blobThreshold(int bytes) {
-        if (bytes < 0 || bytes > Stave.MAX_VALUE_LENGTH) {
-            throw outOfRange("blobThreshold", bytes, 0, Stave.MAX_VALUE_LENGTH);
+        if (bytes < 0 || bytes > Constants.MAX_VALUE_LENGTH) {
+            throw outOfRange("blobThreshold", bytes, 0, Constants.MAX_VALUE_LENGTH);
         }
         return with(builder -> builder.blobThreshold = bytes);
     }

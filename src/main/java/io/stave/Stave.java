@@ -3,6 +3,7 @@ package io.stave;
 import io.stave.engine.Engine;
 import io.stave.engine.ReadOnlyEngine;
 import io.stave.internal.Bounds;
+import io.stave.internal.Constants;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -77,16 +78,16 @@ import org.jspecify.annotations.Nullable;
  */
 public interface Stave extends StaveReader {
     /** The maximum key length in bytes. The minimum is 1. */
-    int MAX_KEY_LENGTH = 65_535;
+    int MAX_KEY_LENGTH = Constants.MAX_KEY_LENGTH;
 
     /** The maximum length in bytes of a value stored in a segment: 16 MiB. Longer values become blobs. */
-    int MAX_VALUE_LENGTH = 16 * 1024 * 1024;
+    int MAX_VALUE_LENGTH = Constants.MAX_VALUE_LENGTH;
 
     /** The default size limit of a batch or transaction: 64 MiB. {@link Options#batchBytes(long)} raises it. */
-    int MAX_BATCH_BYTES = 64 * 1024 * 1024;
+    int MAX_BATCH_BYTES = Constants.MAX_BATCH_BYTES;
 
     /** The version of an absent key, and the result of a write that was not applied: 0, below any real version. */
-    long NO_VERSION = 0L;
+    long NO_VERSION = Constants.NO_VERSION;
 
     /** Calls {@link #open(Path, Options)} with {@link Options#defaults()}. */
     static Stave open(Path directory) {

@@ -120,6 +120,13 @@ class ArchitectureTest {
                 .check(classes);
     }
 
+    /** A class that names {@code Stave} depends on the whole engine. */
+    @Test
+    void onlyTheEngineAndItsTransactionsNameStave() {
+        String allowed = "Engine|ReadOnlyEngine|ApiBackend|EngineBackend|OpenTransaction|RetryLoop|TransactionContext";
+        forbid(ENGINE.and(not(nameMatching(".*\\.(" + allowed + ")(\\$.*)?"))), STAVE);
+    }
+
     /**
      * Only the classes that wire a store, its statistics, transactions and the purge of drops know what is built on the
      * core.

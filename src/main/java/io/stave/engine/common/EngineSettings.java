@@ -1,7 +1,7 @@
 package io.stave.engine.common;
 
 import io.stave.Options;
-import io.stave.Stave;
+import io.stave.internal.Constants;
 import java.util.function.LongSupplier;
 
 /**
@@ -35,7 +35,7 @@ public record EngineSettings(
                 clock,
                 index,
                 2048,
-                Stave.MAX_VALUE_LENGTH,
+                Constants.MAX_VALUE_LENGTH,
                 scheduler.isInline() ? WarmUpSettings.OFF : WarmUpSettings.DEFAULT);
     }
 

@@ -1,7 +1,7 @@
 package io.stave.engine.common;
 
-import io.stave.Stave;
 import io.stave.engine.keydir.Key;
+import io.stave.internal.Constants;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
@@ -38,8 +38,8 @@ public record KeyBytes(byte[] array, int offset, int length) implements Key {
     }
 
     private static void checkLength(int length) {
-        if (length < 1 || length > Stave.MAX_KEY_LENGTH) {
-            throw new IllegalArgumentException("key must be 1 to " + Stave.MAX_KEY_LENGTH + " bytes, got " + length);
+        if (length < 1 || length > Constants.MAX_KEY_LENGTH) {
+            throw new IllegalArgumentException("key must be 1 to " + Constants.MAX_KEY_LENGTH + " bytes, got " + length);
         }
     }
 }

@@ -1,14 +1,14 @@
 package io.stave.engine.read;
 
-import io.stave.Stave;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.internal.Constants;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The result of a read that may become the condition of a write.
  *
  * @param bytes the value, or null if the key is absent or the value was not asked for
- * @param version {@link Stave#NO_VERSION} if the key is absent
+ * @param version {@link Constants#NO_VERSION} if the key is absent
  * @param expiry in epoch milliseconds, or {@link RecordFormat#NO_EXPIRY}
  * @param published where the record is, unless it is absent or pending
  */
@@ -20,7 +20,7 @@ public record VersionedValue(
         @Nullable ObservedVersion published) {
 
     public static final VersionedValue ABSENT =
-            new VersionedValue(null, Stave.NO_VERSION, RecordFormat.NO_EXPIRY, null);
+            new VersionedValue(null, Constants.NO_VERSION, RecordFormat.NO_EXPIRY, null);
 
     public static VersionedValue of(byte @Nullable [] bytes, ObservedVersion record) {
         return new VersionedValue(bytes, record.version(), record.expiry(), record);
@@ -31,6 +31,6 @@ public record VersionedValue(
     }
 
     public boolean isPresent() {
-        return version != Stave.NO_VERSION;
+        return version != Constants.NO_VERSION;
     }
 }

@@ -1,10 +1,10 @@
 package io.stave.engine.transaction;
 
 import io.stave.BlobReader;
-import io.stave.Stave;
 import io.stave.WriteOptions;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.read.VersionedValue;
+import io.stave.internal.Constants;
 import org.jspecify.annotations.Nullable;
 
 /** Serves the reads of one {@link TransactionAttempt}, and validates them when it commits. */
@@ -30,7 +30,7 @@ sealed interface Backend extends AutoCloseable permits EngineBackend, ApiBackend
 
     /** The size limit of the attempt. */
     default long maxBytes() {
-        return Stave.MAX_BATCH_BYTES;
+        return Constants.MAX_BATCH_BYTES;
     }
 
     /** Reads a key for the first time. The array is retained. */

@@ -1,9 +1,9 @@
 package io.stave.engine.transaction;
 
-import io.stave.Stave;
 import io.stave.WriteOptions;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.internal.Constants;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -49,7 +49,7 @@ final class BufferedWrite implements Comparable<BufferedWrite> {
         int length = value == null ? 0 : value.length;
         boolean expires = expiry.timeToLive() != null || expiry.expiry() != null;
         return RecordFormat.length(
-                key.length, length > Stave.MAX_VALUE_LENGTH ? BlobReference.LENGTH : length, expires);
+                key.length, length > Constants.MAX_VALUE_LENGTH ? BlobReference.LENGTH : length, expires);
     }
 
     @Override

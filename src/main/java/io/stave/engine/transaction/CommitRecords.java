@@ -1,13 +1,13 @@
 package io.stave.engine.transaction;
 
 import io.stave.Durability;
-import io.stave.Stave;
 import io.stave.engine.blob.StagedBlobs;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.segment.Drop;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.write.Write;
 import io.stave.internal.Bounds;
+import io.stave.internal.Constants;
 import java.nio.ByteBuffer;
 import java.util.AbstractList;
 import java.util.HashMap;
@@ -69,7 +69,7 @@ final class CommitRecords extends AbstractList<Write> {
         Fingerprint fingerprint = context.reads().fingerprint(key);
         byte[] value = write.value();
         if (value == null) {
-            return Write.delete(key, fingerprint, Write.Condition.ALWAYS, Stave.NO_VERSION, durability);
+            return Write.delete(key, fingerprint, Write.Condition.ALWAYS, Constants.NO_VERSION, durability);
         }
         ByteBuffer reference = references.get(index - dropped.size());
         return Write.of(

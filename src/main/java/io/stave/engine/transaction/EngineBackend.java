@@ -2,7 +2,6 @@ package io.stave.engine.transaction;
 
 import io.stave.BlobReader;
 import io.stave.Durability;
-import io.stave.Stave;
 import io.stave.WriteOptions;
 import io.stave.engine.blob.StagedBlobs;
 import io.stave.engine.common.ExpiryClock;
@@ -12,6 +11,7 @@ import io.stave.engine.write.ReadSet;
 import io.stave.engine.write.Write;
 import io.stave.engine.write.WriteRequest;
 import io.stave.internal.Bounds;
+import io.stave.internal.Constants;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -103,7 +103,7 @@ sealed class EngineBackend implements Backend permits SnapshotBackend {
             byte[] value = only.value();
             if (value != null && context.blobs().isBlobLength(value.length)) {
                 WriteOptions how = only.expiry().durability(durability);
-                return context.store().compareAndSet(only.key(), lastVersionRead, value, how) != Stave.NO_VERSION;
+                return context.store().compareAndSet(only.key(), lastVersionRead, value, how) != Constants.NO_VERSION;
             }
         }
         try (StagedBlobs blobs = context.blobs().stage(this::validation)) {

@@ -4,7 +4,6 @@ import io.stave.BlobReader;
 import io.stave.Entry;
 import io.stave.Range;
 import io.stave.ReadView;
-import io.stave.Stave;
 import io.stave.Transaction;
 import io.stave.WriteOptions;
 import io.stave.engine.common.ExpiryClock;
@@ -16,6 +15,7 @@ import io.stave.engine.read.VersionedValue;
 import io.stave.engine.write.ReadSet;
 import io.stave.internal.Attempt;
 import io.stave.internal.Bounds;
+import io.stave.internal.Constants;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -436,9 +436,9 @@ final class TransactionAttempt implements Attempt<ReadView, WriteOptions>, ReadV
     /** Every point read and write starts here, so this also checks that the transaction may be used. */
     private void check(byte[] key) {
         ensureUsable();
-        if (key.length < 1 || key.length > Stave.MAX_KEY_LENGTH) {
+        if (key.length < 1 || key.length > Constants.MAX_KEY_LENGTH) {
             throw new IllegalArgumentException(
-                    "key length must be 1 to " + Stave.MAX_KEY_LENGTH + " bytes, got " + key.length);
+                    "key length must be 1 to " + Constants.MAX_KEY_LENGTH + " bytes, got " + key.length);
         }
     }
 }

@@ -1,6 +1,6 @@
 package io.stave.engine.write;
 
-import io.stave.Stave;
+import io.stave.internal.Constants;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -49,7 +49,7 @@ public final class DirectWriteGuard {
     /**
      * Creates the guard for all attempts of one call on this thread.
      *
-     * @param store the queue to watch, or null for an implementation of {@link Stave} that has none
+     * @param store the queue to watch, or null for an implementation of {@code Stave} that has none
      * @param remedy the last sentence of a refusal
      */
     public DirectWriteGuard(@Nullable WriteQueue store, String remedy) {
@@ -94,7 +94,7 @@ public final class DirectWriteGuard {
             Long version = versionRead.apply(key);
             if (version != null) {
                 ByteBuffer copy = ByteBuffer.allocate(key.remaining()).put(key.duplicate());
-                hits.add(new Hit(this, copy.flip(), put || version != Stave.NO_VERSION));
+                hits.add(new Hit(this, copy.flip(), put || version != Constants.NO_VERSION));
             }
         });
         return hits;
