@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.stave.Stave;
+import io.stave.engine.support.Background;
 import io.stave.engine.support.QuietLog;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -149,7 +150,9 @@ class StrayFilesTest {
         try (Stave store = sample.open()) {
             sample.delete(store, "ablob");
             store.merge();
-            sample.copyIn(backup.fileWith(".seg", "value of a5;")); // as if its deletion had failed
+            Path input = backup.fileWith(".seg", "value of a5;");
+            Background.await(() -> !Files.exists(sample.path.resolve(input.getFileName())));
+            sample.copyIn(input); // as if its deletion had failed
         }
         sample.copyIn(backup.files(".blob").get(0));
 

@@ -119,11 +119,12 @@ class CheckpointTest extends CheckpointStores {
         write(0, 20);
         checkpoint(target);
         SimulatedDirectory before = copyOf(target);
+        SimulatedDirectory own;
         try (Stave other = open(target)) {
             write(other, 0, 20);
             other.merge();
+            own = copyOf(target);
         }
-        SimulatedDirectory own = copyOf(target);
         Manifest merged = ManifestFile.read(own);
         assertTrue(
                 merged.segments().stream().allMatch(segment -> segment.storeId().equals(merged.storeId())));
