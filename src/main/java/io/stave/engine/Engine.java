@@ -463,6 +463,11 @@ public final class Engine extends AbstractStoreReader
     }
 
     @Override
+    public CheckpointReport checkpointForUpload(Path path) {
+        return withCheckpoints(path, Checkpoints::takeForUpload);
+    }
+
+    @Override
     public void recheck(String file) {
         ensureOpen();
         var unused = components.maintenance.damage.recheck(file);

@@ -17,6 +17,7 @@ import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.StoreListener;
 import io.stave.WriteOptions;
+import io.stave.engine.spi.SelectiveCheckpoints;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.QuietLog;
 import io.stave.engine.support.TestClock;
@@ -159,6 +160,25 @@ class FoundDamageTest implements StoreListener {
             assertThrows(CorruptionException.class, () -> reader.get(bytes("a5")));
             assertEquals(new Stats.Damage(1, 0, 1), reader.stats().damage());
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({".seg, value of a5;, a5", ".blob, large a, ablob"})
+    void updateFailsWhileTheCheckpointSharesKnownDamage(String suffix, String text, String key) throws IOException {
+        try (Stave store = open()) {
+            store.checkpoint(backup, COPY);
+        }
+        sample.damage(suffix, text);
+        try (Stave store = open()) {
+            getFails(store, key);
+            store.checkpoint(backup, COPY);
+            new SampleStore(backup).damage(suffix, text);
+            assertThrows(CorruptionException.class, () -> store.checkpoint(backup, COPY));
+            ((SelectiveCheckpoints) store).checkpointForUpload(backup);
+            sample.put(store, key, "again");
+            store.checkpoint(backup, COPY);
+        }
+        assertBackupIsWhole();
     }
 
     @Test

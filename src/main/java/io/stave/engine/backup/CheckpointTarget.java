@@ -53,6 +53,7 @@ final class CheckpointTarget implements Closeable {
     private final StoreLock lock;
     private final @Nullable Manifest previous;
     private final boolean becomesStore;
+    private Set<String> suspects = Set.of();
 
     private CheckpointTarget(
             StoreDirectory directory, StoreLock lock, @Nullable Manifest previous, boolean becomesStore) {
@@ -278,6 +279,11 @@ final class CheckpointTarget implements Closeable {
                 + ": the store has since been rolled back to an earlier state. Choose a new directory");
     }
 
+    /** Names the files that are kept only if they verify, since they may share the damage of the store's. */
+    void suspect(Set<String> names) {
+        suspects = names;
+    }
+
     private Optional<ListedSegment> known(long id) {
         return previous == null ? Optional.empty() : previous.segment(id);
     }
@@ -289,6 +295,9 @@ final class CheckpointTarget implements Closeable {
         }
         try {
             SegmentVerifier.check(listed -> directory.open(SegmentNames.segment(listed.id())), segment);
+            if (suspects.contains(SegmentNames.segment(segment.id()))) {
+                copier.verifyTarget(segment);
+            }
         } catch (CorruptionException e) {
             copier.verifySource(segment); // most records of the bad file may be intact (I20)
             delete(segment.id());
@@ -307,6 +316,9 @@ final class CheckpointTarget implements Closeable {
     private boolean isKept(BlobReference blob, FileCopier copier) throws IOException {
         try {
             BlobFile.open(directory, blob).close();
+            if (suspects.contains(blob.file())) {
+                copier.verifyTarget(blob);
+            }
         } catch (NoSuchFileException e) {
             return false;
         } catch (CorruptionException e) {

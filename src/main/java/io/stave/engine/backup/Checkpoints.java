@@ -92,6 +92,18 @@ public final class Checkpoints {
         }
     }
 
+    /**
+     * How the files of a checkpoint get there.
+     *
+     * @param verify selects the new files to verify, by name
+     * @param verifiesKept whether an update verifies its own copies of the files that are known to be damaged
+     */
+    private record Rules(boolean link, Predicate<String> verify, boolean verifiesKept) {
+        static Rules of(CheckpointOptions options) {
+            return new Rules(options.link(), name -> options.verify(), options.verify());
+        }
+    }
+
     /** What a checkpoint holds between its two steps. */
     private final class Point implements AutoCloseable {
         final long started;
@@ -192,7 +204,13 @@ public final class Checkpoints {
         if (options.verify()) {
             load.await(); // so that a failed load fails the checkpoint
         }
-        return despiteDeadDamage(() -> finishInOrder(fixPoint(), destination, options));
+        return despiteDeadDamage(() -> finishInOrder(fixPoint(), destination, Rules.of(options)));
+    }
+
+    /** Like {@link #take}, for an uploader that verifies what it sends, and may already have a file that is damaged. */
+    public CheckpointReport takeForUpload(Destination destination) {
+        load.await();
+        return despiteDeadDamage(() -> finishInOrder(fixPoint(), destination, new Rules(true, name -> true, false)));
     }
 
     /** Like {@link #take}, but returns after the first step. Without a thread to spare, it runs both. */
@@ -226,7 +244,7 @@ public final class Checkpoints {
 
     private CheckpointReport finishOnce(Point point, Destination destination, CheckpointOptions options) {
         try {
-            return finishInOrder(point, destination, options);
+            return finishInOrder(point, destination, Rules.of(options));
         } catch (CorruptionException e) {
             throw explain(e, damage.recheck(e.file()));
         }
@@ -277,7 +295,7 @@ public final class Checkpoints {
     public CheckpointReport takeConcurrently(Destination destination, Predicate<String> verify) {
         return despiteDeadDamage(() -> {
             try (Point point = fixPoint()) {
-                return finish(point, destination, true, name -> StoreFiles.isBlob(name) || verify.test(name));
+                return finish(point, destination, new Rules(true, verify.or(StoreFiles::isBlob), false));
             }
         });
     }
@@ -331,7 +349,7 @@ public final class Checkpoints {
         }
     }
 
-    private CheckpointReport finishInOrder(Point point, Destination destination, CheckpointOptions options) {
+    private CheckpointReport finishInOrder(Point point, Destination destination, Rules rules) {
         try (point) {
             lock.lock();
             try {
@@ -341,16 +359,16 @@ public final class Checkpoints {
             } finally {
                 lock.unlock();
             }
-            return finish(point, destination, options.link(), name -> options.verify());
+            return finish(point, destination, rules);
         }
     }
 
-    private CheckpointReport finish(Point point, Destination destination, boolean link, Predicate<String> verify) {
+    private CheckpointReport finish(Point point, Destination destination, Rules rules) {
         ensureOpen();
-        return errorHandler.reporting(() -> destination.use(target -> write(point, target, link, verify)));
+        return errorHandler.reporting(() -> destination.use(target -> write(point, target, rules)));
     }
 
-    private CheckpointReport write(Point point, StoreDirectory target, boolean link, Predicate<String> verify) {
+    private CheckpointReport write(Point point, StoreDirectory target, Rules rules) {
         try (CheckpointTarget into = CheckpointTarget.open(target, manifestEditor.manifest())) {
             into.checkNotNewerThan(point.files.version());
             StaveException unsealed = sealer.await();
@@ -360,7 +378,8 @@ public final class Checkpoints {
             }
             // A file that is known to be damaged would make the whole checkpoint unrestorable (I20).
             Set<String> damaged = into.isUpdate() ? Set.copyOf(knownDamage.files()) : Set.of();
-            FileCopier copier = new FileCopier(directory, target, link, verify.or(damaged::contains), this::ensureOpen);
+            FileCopier copier = new FileCopier(directory, target, rules.link, rules.verify.or(damaged::contains), this::ensureOpen);
+            into.suspect(rules.verifiesKept ? damaged : Set.of());
             Manifest source = manifestEditor.manifest().withDrops(point.drops);
             List<ListedSegment> segments = listed(point.files);
             // An update deletes the blobs that the store does not name, so in doubt the records decide (I20).

@@ -86,9 +86,17 @@ final class FileCopier {
         String name = SegmentNames.segment(segment.id());
         linkOrCopy(name, segment.length());
         if (mustVerify || verify.test(name)) {
-            SegmentVerifier.scan(target, segment, record -> checkCancelled.run());
+            verifyTarget(segment);
         }
         transferHint(segment);
+    }
+
+    void verifyTarget(ListedSegment segment) throws IOException {
+        SegmentVerifier.scan(target, segment, record -> checkCancelled.run());
+    }
+
+    void verifyTarget(BlobReference blob) throws IOException {
+        BlobFile.verify(target, blob, checkCancelled);
     }
 
     private void linkOrCopy(String name, long length) throws IOException {
@@ -248,7 +256,7 @@ final class FileCopier {
         linkOrCopy(name, blob.fileLength());
         try {
             if (verify.test(name)) {
-                BlobFile.verify(target, blob, checkCancelled);
+                verifyTarget(blob);
             }
         } catch (IOException | RuntimeException e) {
             // Do not leave a bad blob under its final name, because the next checkpoint does not verify its chunks

@@ -1,5 +1,6 @@
 package io.stave.engine.spi;
 
+import io.stave.CheckpointReport;
 import java.nio.file.Path;
 import java.util.function.Predicate;
 
@@ -14,6 +15,12 @@ public interface SelectiveCheckpoints {
      * @param verify selects, by their path in that directory, the segments and hints to read and verify
      */
     void checkpoint(Path directory, Predicate<Path> verify);
+
+    /**
+     * Like {@link io.stave.Stave#checkpoint(Path)}, but an update keeps a file even if it is known to be damaged. The
+     * caller must verify what it uploads, and may have an intact copy already.
+     */
+    CheckpointReport checkpointForUpload(Path directory);
 
     /**
      * Verifies the store's own segment or blob, after a copy of it has turned out to be damaged. The store reports what

@@ -5,6 +5,7 @@ import io.stave.CorruptionException;
 import io.stave.Stave;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.segments.StoreFiles;
+import io.stave.engine.spi.SelectiveCheckpoints;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -25,8 +26,9 @@ final class RollingCheckpoint {
      * snapshot or a backup.
      */
     static CheckpointReport take(Stave store, Path into) {
+        SelectiveCheckpoints checkpoints = (SelectiveCheckpoints) store;
         try {
-            return store.checkpoint(into);
+            return checkpoints.checkpointForUpload(into);
         } catch (IllegalArgumentException | CorruptionException e) {
             // Keep a checkpoint that has been turned into a store, and the last good one of a damaged store.
             if (!Files.exists(into.resolve(StoreFiles.CHECKPOINT))
@@ -34,7 +36,7 @@ final class RollingCheckpoint {
                 throw e;
             }
             markUnfinished(into);
-            return store.checkpoint(into);
+            return checkpoints.checkpointForUpload(into);
         }
     }
 
