@@ -210,7 +210,8 @@ public final class StoreCloser {
         if (!strays.mayHaveGarbage(storage.manifestEditor.manifest())) {
             return true;
         }
-        storage.reclaimer.await(); // it deletes the inputs of the last merge
+        stopReads(); // snapshots keep the inputs of merges
+        storage.reclaimer.await();
         return !strays.mayHaveGarbage(storage.manifestEditor.manifest());
     }
 

@@ -4,7 +4,9 @@ import static io.stave.cli.SampleStore.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.Snapshot;
 import io.stave.Stave;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.QuietLog;
@@ -99,7 +101,9 @@ class StrayFilesTest {
     void segmentThatIsPutBackAfterItsMergeIsKeptThroughCrashes(boolean whileOpen) throws IOException {
         Path input = backup.fileWith(".seg", "value of a5;");
         try (Stave store = sample.open()) {
+            Snapshot openUntilTheClose = store.snapshot();
             store.merge();
+            assertTrue(openUntilTheClose.contains(SampleStore.bytes("a5")));
         }
         if (!whileOpen) {
             sample.copyIn(input);
