@@ -502,7 +502,8 @@ public final class Batch {
     private long checkFits(ByteBuffer key, int more, String what) {
         int keyLength = key.remaining();
         if (keyLength < 1 || keyLength > Constants.MAX_KEY_LENGTH) {
-            throw new IllegalArgumentException("key must be 1 to " + Constants.MAX_KEY_LENGTH + " bytes, got " + keyLength);
+            throw new IllegalArgumentException(
+                    "key must be 1 to " + Constants.MAX_KEY_LENGTH + " bytes, got " + keyLength);
         }
         return checkFits(RECORD_HEADER + keyLength + (long) more, what);
     }

@@ -158,11 +158,8 @@ class ArchitectureTest {
                 + "|java\\.lang\\.Thread\\.(<init>|sleep|yield).*|java\\.util\\.\\w*Random\\.<init>\\(\\)"
                 + "|.*(LockSupport|ThreadLocalRandom|SecureRandom|CountDownLatch|Executors)\\..*"
                 + "|.*(Condition\\.await|Semaphore\\.acquire|Future\\.(join|get)\\().*";
-        Set<String> ofRealFiles = Set.of(
-                "PinnedDirectory",
-                "PositionalChannel",
-                "UninterruptibleMapper",
-                "UnpackedLibraries");
+        Set<String> ofRealFiles =
+                Set.of("PinnedDirectory", "PositionalChannel", "UninterruptibleMapper", "UnpackedLibraries");
         Set<String> callers = classesCalling(ENGINE, calls);
         callers.removeAll(ofRealFiles);
         assertEquals(Set.of("ControlledThread", "Platform", "RandomBytes", "Scheduler"), callers);

@@ -96,8 +96,9 @@ class ExceptionsTest {
     @Test
     void storeFailedReportsCauseEvenWithoutMessage() {
         assertSame(CAUSE, new StoreFailedException(CAUSE).getCause());
-        assertTrue(
-                new StoreFailedException(new NoClassDefFoundError()).getMessage().contains("restart the JVM"));
+        assertTrue(new StoreFailedException(new NoClassDefFoundError())
+                .getMessage()
+                .contains("restart the JVM"));
         assertTrue(new StoreFailedException(CAUSE)
                 .getMessage()
                 .contains(": 7.seg: No space left on device. Reads still work."));

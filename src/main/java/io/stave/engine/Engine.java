@@ -346,15 +346,38 @@ public final class Engine extends AbstractStoreReader
      */
     private long submit(WriteRequest request) {
         BackgroundMerge merges = components.maintenance.backgroundMerge;
+        boolean inVain = false;
         while (true) {
             long rounds = merges.gainfulRounds();
             try {
-                return components.writes.queue.write(request);
+                return writeOrBorrow(request);
             } catch (StoreFullException e) {
-                if (!request.waitsForRoom() || !merges.awaitRoom(rounds)) {
+                if (!request.waitsForRoom()) {
                     throw e;
                 }
+                boolean gained = merges.awaitRoom(rounds);
+                // One more attempt follows, since the inputs of an earlier round may have been deleted meanwhile.
+                if (!gained && (inVain || !merges.runsByItself())) {
+                    throw e;
+                }
+                inVain = !gained;
             }
+        }
+    }
+
+    private long writeOrBorrow(WriteRequest request) {
+        try {
+            return components.writes.queue.write(request);
+        } catch (StoreFullException e) {
+            if (!request.wantsLoan()) {
+                throw e;
+            }
+        }
+        request.mayBorrow(true);
+        try {
+            return components.maintenance.merger.lendSpace(() -> components.writes.queue.write(request));
+        } finally {
+            request.mayBorrow(false);
         }
     }
 

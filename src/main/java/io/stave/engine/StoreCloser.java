@@ -210,7 +210,9 @@ public final class StoreCloser {
         if (!strays.mayHaveGarbage(storage.manifestEditor.manifest())) {
             return true;
         }
-        stopReads(); // snapshots keep the inputs of merges
+        // These keep the inputs of merges.
+        components.queries.snapshots().close();
+        storage.pinnedFiles.close();
         storage.reclaimer.await();
         return !strays.mayHaveGarbage(storage.manifestEditor.manifest());
     }

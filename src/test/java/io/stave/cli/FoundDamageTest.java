@@ -293,6 +293,8 @@ class FoundDamageTest implements StoreListener {
     void damagedHeaderOfASegmentWithoutGarbageBlocksNoCheckpoint() throws IOException {
         try (Stave store = open()) {
             store.merge();
+        }
+        try (Stave store = open()) {
             sample.damage(".seg", "STAVESEG");
             store.checkpoint(backup, COPY);
         }

@@ -88,6 +88,9 @@ class StrayFilesTest {
     void inputOfADamagedSegmentIsKept() throws IOException {
         try (Stave store = sample.open()) {
             store.merge();
+            Path input =
+                    sample.path.resolve(backup.fileWith(".seg", "value of a5;").getFileName());
+            Background.await(() -> !Files.exists(input));
             sample.delete(store, "a6");
             sample.damage(".seg", "value of a5;");
             store.merge();

@@ -378,7 +378,8 @@ public final class Checkpoints {
             }
             // A file that is known to be damaged would make the whole checkpoint unrestorable (I20).
             Set<String> damaged = into.isUpdate() ? Set.copyOf(knownDamage.files()) : Set.of();
-            FileCopier copier = new FileCopier(directory, target, rules.link, rules.verify.or(damaged::contains), this::ensureOpen);
+            FileCopier copier =
+                    new FileCopier(directory, target, rules.link, rules.verify.or(damaged::contains), this::ensureOpen);
             into.suspect(rules.verifiesKept ? damaged : Set.of());
             Manifest source = manifestEditor.manifest().withDrops(point.drops);
             List<ListedSegment> segments = listed(point.files);

@@ -39,7 +39,8 @@ public record KeyBytes(byte[] array, int offset, int length) implements Key {
 
     private static void checkLength(int length) {
         if (length < 1 || length > Constants.MAX_KEY_LENGTH) {
-            throw new IllegalArgumentException("key must be 1 to " + Constants.MAX_KEY_LENGTH + " bytes, got " + length);
+            throw new IllegalArgumentException(
+                    "key must be 1 to " + Constants.MAX_KEY_LENGTH + " bytes, got " + length);
         }
     }
 }

@@ -11,7 +11,11 @@ import org.jspecify.annotations.Nullable;
  * @param older the older drop that was the delegate at first, if any
  * @param delegate see {@link Delegation}
  */
-record Part(Bounds range, Drop drop, @Nullable Drop older, @Nullable Drop delegate) {
+record Part(
+        Bounds range,
+        Drop drop,
+        @Nullable Drop older,
+        @Nullable Drop delegate) {
 
     Part(Bounds range, Drop drop, @Nullable Drop delegate) {
         this(range, drop, delegate, delegate);

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * every thread that ever did I/O. The buffers here are shared by all threads and stores, allocated on demand and never
  * freed.
  *
- * <p>Thread-safe and lock-free. A buffer is borrowed for the duration of one method, and no reference to it may outlive that.
+ * <p>Thread-safe and lock-free. A buffer is borrowed for the duration of one method, and no reference to it may outlive
+ * that.
  */
 public final class TransferBuffers {
 

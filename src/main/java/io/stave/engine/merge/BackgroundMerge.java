@@ -216,10 +216,14 @@ public final class BackgroundMerge {
      * must not be the write leader.
      */
     public boolean awaitRoom(long before) {
-        if (policy.isAutomatic() && !inline && !worker.isCurrentThread()) {
+        if (runsByItself() && !worker.isCurrentThread()) {
             workUntil(() -> gainfulRounds.get() != before);
         }
         return gainfulRounds.get() != before;
+    }
+
+    public boolean runsByItself() {
+        return policy.isAutomatic() && !inline;
     }
 
     /** Has the worker run passes until it is done or has nothing to do at once, and waits for that. */
@@ -302,6 +306,7 @@ public final class BackgroundMerge {
             return Worker.UNTIL_WOKEN;
         }
         wakeAfter = store.sizing.now() / WAKES_PER_SEGMENT;
+        long loans = merger.loans();
         MergeRoom room = relief.room();
         long closedFor = untilWindowOpens();
         if (closedFor > 0 && room.pressure() == Level.AMPLE) {
@@ -333,7 +338,7 @@ public final class BackgroundMerge {
             long recheck = Math.min(untilNextExclusionEnds(), dying.recheckNanos());
             return catchingUp ? Worker.UNTIL_WOKEN : Math.min(recheck, reportConversion());
         }
-        round(plan, room.pressure());
+        round(plan, room.pressure(), loans);
         return 0;
     }
 
@@ -352,11 +357,11 @@ public final class BackgroundMerge {
         }
     }
 
-    private void round(MergePlan plan, Level pressure) {
+    private void round(MergePlan plan, Level pressure, long loans) {
         Priority routine = converting ? Priority.CONVERSION : Priority.BACKGROUND;
         Priority paced = pressure == Level.AMPLE ? routine : Priority.URGENT;
         int toSplit = store.space.longSegments().toSplit().size();
-        MergeCounters counters = merger.round(plan, catchingUp ? Priority.FOREGROUND : paced);
+        MergeCounters counters = merger.round(plan, catchingUp ? Priority.FOREGROUND : paced, loans);
         if (!counters.inputs.isEmpty()) {
             withoutGain.clear();
         }
@@ -411,7 +416,7 @@ public final class BackgroundMerge {
 
     /** Whether the policy lets a merge start by itself now. Thread-safe. */
     public boolean mayRun() throws IOException {
-        return policy.isAutomatic() && !inline && isAllowed();
+        return runsByItself() && isAllowed();
     }
 
     /** Whether merges may run: their window is open, or disk space is low. Thread-safe. */

@@ -39,6 +39,8 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -77,6 +79,7 @@ public final class Merger {
     private final MergeInputs inputs;
     private final BackgroundErrorHandler errorHandler;
     private final Sweeper sweeper;
+    private final AtomicLong loans = new AtomicLong();
     private final MergeController controller;
     private final UnfinishedDrops drops;
     private final DiskSpace space;
@@ -175,12 +178,34 @@ public final class Merger {
         }
     }
 
-    /** Executes a background plan in one round. Skips inputs that have been merged since. */
-    MergeCounters round(MergePlan plan, Priority priority) {
+    /**
+     * Executes a background plan in one round. Skips inputs that have been merged since.
+     *
+     * @param loansBefore the {@link #loans} before it was planned. After another, its room may be gone
+     */
+    MergeCounters round(MergePlan plan, Priority priority, long loansBefore) {
         return reported(true, merged -> {
-            run(inputs.of(plan), null, merged, priority);
-            settle();
+            if (loans.get() == loansBefore) {
+                run(inputs.of(plan), null, merged, priority);
+                settle();
+            }
         });
+    }
+
+    /** Runs a write that may take the disk space of merges, between two of them (I8). */
+    public long lendSpace(LongSupplier write) {
+        merging.lock();
+        try {
+            controller.expectProgress(false); // or the write would wait for a merge
+            return write.getAsLong();
+        } finally {
+            loans.incrementAndGet();
+            merging.unlock();
+        }
+    }
+
+    long loans() {
+        return loans.get();
     }
 
     private interface Rounds {

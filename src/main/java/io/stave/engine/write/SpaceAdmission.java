@@ -39,7 +39,7 @@ final class SpaceAdmission {
         private long needed;
         private long usable;
         private long loan;
-        private boolean mayBorrow;
+        private boolean isLong;
         private boolean urgent;
         private boolean splitDue;
         private boolean refused;
@@ -93,7 +93,8 @@ final class SpaceAdmission {
                 FreedSpace freed = FreedSpace.of(request, store, groups);
                 if (freed.coversPuts()) {
                     check.urgent = true;
-                    check.loan = check.mayBorrow ? freed.loan() : 0;
+                    check.isLong = check.needed > room.deleteShare() / LOAN_DIVISOR;
+                    check.loan = request.mayBorrow ? freed.loan() : 0;
                     spendable = room.forFreeing() + check.loan;
                 }
             }
@@ -119,6 +120,8 @@ final class SpaceAdmission {
             request.spaceCheck = null;
             full = true;
             request.deservesRoom = check.urgent || check.splitDue;
+            // Only a merge that frees its input returns a loan.
+            request.wantsLoan = check.urgent && check.isLong && space.links().bytes() == 0;
             throw space.refuse(request.recordBytes, check.needed, check.usable, check.urgent);
         }
         if (check.measurements++ > 0) {
@@ -130,12 +133,7 @@ final class SpaceAdmission {
                 + space.growthForDrops(manifestBytes(request))
                 + (request.count() > 1 ? space.growthForCopy(request.putBytes) : 0);
         try {
-            Headroom room = space.headroom(check.needed + check.ahead, request.onlyDeletes());
-            // Only a merge that frees its input returns a loan.
-            check.mayBorrow = check.needed + check.ahead > room.forFreeing()
-                    && check.needed > room.deleteShare() / LOAN_DIVISOR
-                    && space.links().bytes() == 0;
-            check.room = room;
+            check.room = space.headroom(check.needed + check.ahead, request.onlyDeletes());
         } catch (IOException e) {
             throw Failures.translate("checking free space in " + store.directory.path(), e, store.errorHandler);
         }

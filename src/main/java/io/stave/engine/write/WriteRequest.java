@@ -75,6 +75,11 @@ public final class WriteRequest extends Waiter {
     /** Whether it was last refused before it joined a group, although merges are expected to make room for it. */
     boolean deservesRoom;
 
+    /** Whether it was last refused although a {@linkplain FreedSpace#loan loan} might have helped. */
+    boolean wantsLoan;
+
+    boolean mayBorrow;
+
     /** Whether its own append has failed, in a group without other records. */
     boolean failedAlone;
 
@@ -246,6 +251,16 @@ public final class WriteRequest extends Waiter {
     /** Whether a request that was refused for lack of disk space should be repeated after a merge. */
     public boolean waitsForRoom() {
         return onlyDeletes || deservesRoom;
+    }
+
+    /** Whether a request that was refused should be repeated with {@link #mayBorrow(boolean)}. */
+    public boolean wantsLoan() {
+        return wantsLoan;
+    }
+
+    /** Sets whether it may use the disk space that is reserved for merges. No merge may run meanwhile. */
+    public void mayBorrow(boolean allowed) {
+        mayBorrow = allowed;
     }
 
     /** Whether the records are copied before the request joins a group. */

@@ -99,12 +99,13 @@ class FreeingCommitsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {60_000, 150_000, 400_000})
-    void jobsThatAreLongerThanTheShareForDeletesAreDrained(int length) {
+    @ValueSource(ints = {60_000, 150_000, 400_000, 520_000})
+    void jobsThatAreLongerThanTheShareForDeletesAreDrained(int length) throws Exception {
         try (Stave store = Engine.open(SmallDisk.of(16 << 20), AUTOMATIC, false)) {
             int jobs = fillWith(store, () -> new byte[length]);
             topUp(store);
-            assertEquals(jobs, drain(store, jobs));
+            Background<Integer> other = Background.run(() -> drain(store, jobs));
+            assertEquals(jobs, drain(store, jobs) + other.join());
         }
     }
 
