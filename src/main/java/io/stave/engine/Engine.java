@@ -369,7 +369,8 @@ public final class Engine extends AbstractStoreReader
         try {
             return components.writes.queue.write(request);
         } catch (StoreFullException e) {
-            if (!request.wantsLoan()) {
+            // Deletes are refused until a merge has returned the loan.
+            if (!request.wantsLoan() || !components.maintenance.backgroundMerge.runsByItself()) {
                 throw e;
             }
         }

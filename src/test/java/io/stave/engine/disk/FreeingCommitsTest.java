@@ -111,7 +111,7 @@ class FreeingCommitsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void longMoveBorrowsOnlyIfAMergeCanReturnTheSpace(boolean linked) {
+    void longMoveBorrowsNothingThatNoMergeWouldReturn(boolean linked) {
         SimulatedDirectory large = SmallDisk.of(16 << 20);
         StoreDirectory directory = (StoreDirectory) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {StoreDirectory.class}, (proxy, method, arguments) -> {
@@ -121,19 +121,12 @@ class FreeingCommitsTest {
                         throw e.getCause();
                     }
                 });
-        try (Stave store = Engine.open(directory, MANUAL, true)) {
+        try (Stave store = Engine.open(directory, linked ? AUTOMATIC : MANUAL, false)) {
             fillWith(store, () -> new byte[240_000]);
             topUp(store);
-            Batch first = new Batch().delete(key(0)).put(key(MOVED), new byte[240_000]);
-            Batch second = new Batch().delete(key(2)).put(key(MOVED + 2), new byte[240_000]);
-            if (linked) {
-                assertThrows(StoreFullException.class, () -> store.apply(first));
-                return;
-            }
-            store.apply(first);
-            assertThrows(StoreFullException.class, () -> store.apply(second));
-            store.merge();
-            assertTrue(store.apply(second).applied());
+            Batch move = new Batch().delete(key(0)).put(key(MOVED), new byte[240_000]);
+            assertThrows(StoreFullException.class, () -> store.apply(move));
+            assertTrue(store.delete(key(0)) > 0);
         }
     }
 
