@@ -160,7 +160,17 @@ public final class OrphanFiles {
         if ((updating && !own) || manifest.segment(headerId).isPresent()) {
             return false; // a copy of a file of the source, or of a listed segment
         }
-        return (own && headerId > manifest.segmentIdCeiling()) || hasUnknownRecord(file, writer, headerId);
+        return (own && (headerId > manifest.segmentIdCeiling() || followsUnknownWrites(headerId)))
+                || hasUnknownRecord(file, writer, headerId);
+    }
+
+    /** Whether a later merge has listed the segment. That merge may have dropped all newer records, if they were deletes. */
+    private boolean followsUnknownWrites(long id) {
+        return merged != null
+                && merged.storeId().equals(manifest.storeId())
+                && merged.generation() > manifest.generation()
+                && merged.segment(id).isPresent()
+                && ManifestEditor.lastKnownSequence(merged) > ManifestEditor.lastKnownSequence(manifest);
     }
 
     /** Returns the store that wrote a file, and throws unless that is this store or an origin. */

@@ -24,6 +24,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -67,6 +68,32 @@ class StaleManifestTest {
             stale.damage(ManifestFile.NAME, manifest.array());
             assertEquals(expected, openOrRepair(stale));
         }
+    }
+
+    @Test
+    void mergeThatHasDroppedAllNewerRecordsStillShowsTheManifestToBeStale() throws IOException {
+        Silence.enable();
+        SimulatedDirectory disk = new SimulatedDirectory();
+        try (Stave store = Engine.open(disk, OPTIONS, true)) {
+            store.put(Keys.key(0), Keys.value(0, 10));
+            store.put(Keys.key(1), Keys.value(1, 10));
+        }
+        SimulatedDirectory earlier = disk.afterCrash(CrashState.everything());
+        disk = disk.afterCrash(CrashState.everything());
+        Map<Integer, ModelValue> expected;
+        try (Stave store = Engine.open(disk, OPTIONS, true)) {
+            store.delete(Keys.key(0));
+            store.merge();
+            expected = Keys.contents(store);
+        }
+        SimulatedDirectory stale = disk.afterCrash(CrashState.everything());
+        for (String name : earlier.list()) {
+            stale.damage(name, earlier.content(name));
+        }
+        // As if the MANIFEST were that of a running store, which has reserved the id of the merge's output.
+        ManifestFile.install(stale, ManifestFile.read(stale).copyWithIdCeiling(100));
+
+        assertEquals(expected, openOrRepair(stale));
     }
 
     private static void act(Stave store, Random random) {
