@@ -1,5 +1,6 @@
 package io.stave.engine.log;
 
+import io.stave.StoreFailedException;
 import io.stave.StoreFullException;
 import io.stave.StoreIOException;
 import io.stave.engine.common.StoreLog;
@@ -24,8 +25,21 @@ public final class SyncNotice {
         this.logger = store.logger;
     }
 
-    /** Appends a sync marker, or uses the MANIFEST if the segment takes none. Leader only, right after an fsync. */
-    public void write() {
+    /**
+     * Appends a sync marker, or uses the MANIFEST if the segment takes none. Leader only, right after an fsync.
+     *
+     * @return false if that has stopped the store. It does not throw, since the group is durable and visible
+     */
+    public boolean write() {
+        try {
+            mark();
+            return true;
+        } catch (StoreFailedException e) {
+            return false;
+        }
+    }
+
+    private void mark() {
         Map<Long, Long> synced = log.forcedLengths();
         log.appendSyncMarker();
         boolean marked = true;

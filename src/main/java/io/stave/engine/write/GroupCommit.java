@@ -154,7 +154,7 @@ public final class GroupCommit {
                 controller.synced();
                 changeSignal.changed();
                 if (loading && records.hasBlob()) {
-                    syncNotice.write(); // ReplacedBlobs may delete one
+                    boolean unused = syncNotice.write(); // ReplacedBlobs may delete one
                 }
                 releaseBlobs();
             } else {
@@ -263,8 +263,7 @@ public final class GroupCommit {
 
     /** Deletes replaced blobs, now that the records that replaced them are durable. */
     private void releaseBlobs() {
-        if (blobs.anyUnreferenced()) {
-            syncNotice.write();
+        if (blobs.anyUnreferenced() && syncNotice.write()) {
             blobs.takeUnreferenced().forEach(blobRemoval);
         }
     }

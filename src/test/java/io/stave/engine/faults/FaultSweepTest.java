@@ -11,6 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -52,6 +53,17 @@ class FaultSweepTest {
             }
         }
         return TestDepth.some(sweeps, 3);
+    }
+
+    /** The notice that precedes the deletion of a blob may stop the store, but must not fail a committed write. */
+    @Test
+    void writeThatReplacesABlobSurvivesAnyFailedOperation() throws IOException {
+        FaultImage image = FaultImage.of(FaultScenario.BLOB.image());
+        int k = 1;
+        while (new FaultRun(image, FaultScenario.BLOB, k, Fault.SHORT_WRITE, true).run() > 0) {
+            k++;
+        }
+        assertTrue(k > 10, "only " + k + " writes");
     }
 
     @ParameterizedTest(name = "{0}, {1}, ever after: {2}")
