@@ -42,6 +42,7 @@ final class LoadCompletion implements KeydirLoad.Observer {
             // A write during the load may have replaced a blob's last reference. That write must be durable before the
             // blob is deleted, and a snapshot may still need the blob.
             store.writes.queue.forceThen(store.writes.syncNotice::write);
+            store.storage.errorHandler.check();
             orphanedBlobs.forEach(id -> store.storage.pinnedFiles.deleteBlob(0, () -> store.writes.blobs.delete(id)));
         }
         store.maintenance.damage.start();

@@ -72,6 +72,11 @@ final class Faults {
         damageLasts = true;
     }
 
+    /** Whether a reader's exception names a blob that is lost, which it cannot tell from a replaced one. */
+    boolean namesDamagedFile(StaveException e) {
+        return damagedFiles.stream().anyMatch(e.getMessage()::startsWith);
+    }
+
     void damageIsGone() {
         damageLasts = false;
     }

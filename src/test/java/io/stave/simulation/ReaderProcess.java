@@ -62,6 +62,9 @@ final class ReaderProcess {
             if (failure == null) {
                 run.ledger.make(Check.REFRESH, () -> {});
                 return;
+            } else if (run.host.faults.namesDamagedFile(failure)) {
+                run.ledger.skip(Check.REFRESH, "a lost blob");
+                return;
             } else if (gone.equals(failure.getMessage())) {
                 run.ledger.failed(Check.REFRESH, whyReplacementIsUnknown(), "a refresh was not enough", failure);
                 return;
@@ -94,7 +97,8 @@ final class ReaderProcess {
                 || run.host.hasWritesInDoubt()
                 || IntStream.range(0, now.length)
                         .anyMatch(key -> shown[key] != null && (shown[key] != now[key] || mayHaveExpired(shown[key])));
-        run.ledger.failed(Check.NO_EXCEPTION, changed ? "a reader that is behind" : null, "no write explains " + e, e);
+        String lost = run.host.faults.namesDamagedFile(e) ? "a lost blob" : null;
+        run.ledger.failed(Check.NO_EXCEPTION, changed ? "a reader that is behind" : lost, "no write explains " + e, e);
     }
 
     private boolean mayHaveExpired(Value value) {

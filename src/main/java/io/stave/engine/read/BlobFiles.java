@@ -59,7 +59,7 @@ public final class BlobFiles {
             if (ofOtherProcess) {
                 throw new StoreIOException(
                         reference.file() + " is gone: the value was replaced or deleted since this store was opened or"
-                                + " refreshed. Refresh it and read again",
+                                + " refreshed. Refresh it and read again. If that does not help, run 'stave verify'",
                         e);
             }
             throw new CorruptionException(

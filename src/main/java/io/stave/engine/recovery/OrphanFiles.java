@@ -164,7 +164,10 @@ public final class OrphanFiles {
                 || hasUnknownRecord(file, writer, headerId);
     }
 
-    /** Whether a later merge has listed the segment. That merge may have dropped all newer records, if they were deletes. */
+    /**
+     * Whether a later merge has listed the segment. That merge may have dropped all newer records, if they were
+     * deletes.
+     */
     private boolean followsUnknownWrites(long id) {
         return merged != null
                 && merged.storeId().equals(manifest.storeId())
