@@ -204,47 +204,49 @@ public final class Checkpoints {
         if (options.verify()) {
             load.await(); // so that a failed load fails the checkpoint
         }
-        return despiteDeadDamage(() -> finishInOrder(fixPoint(), destination, Rules.of(options)));
+        return take(destination, Rules.of(options));
+    }
+
+    private CheckpointReport take(Destination destination, Rules rules) {
+        return despiteDeadDamage(() -> finishInOrder(fixPoint(), destination, rules));
     }
 
     /** Like {@link #take}, for an uploader that verifies what it sends, and may already have a file that is damaged. */
     public CheckpointReport takeForUpload(Destination destination) {
         load.await();
-        return despiteDeadDamage(() -> finishInOrder(fixPoint(), destination, new Rules(true, name -> true, false)));
+        return take(destination, new Rules(true, name -> true, false));
     }
 
     /** Like {@link #take}, but returns after the first step. Without a thread to spare, it runs both. */
     public CompletableFuture<CheckpointReport> start(Destination destination, CheckpointOptions options) {
         CompletableFuture<CheckpointReport> result = new CompletableFuture<>();
+        Rules rules = Rules.of(options); // first, or a full heap could leave the point open (I22)
         Point point = fixPoint();
         try {
-            if (scheduler.tryRun("stave-checkpoint", () -> finishInto(result, point, destination, options))) {
+            if (scheduler.tryRun("stave-checkpoint", () -> finishInto(result, point, destination, rules))) {
                 return result;
             }
         } catch (Error e) {
             point.close(); // or later checkpoints and the close would wait for it
             throw e;
         }
-        finishInto(result, point, destination, options);
+        finishInto(result, point, destination, rules);
         return result;
     }
 
     private void finishInto(
-            CompletableFuture<CheckpointReport> result,
-            Point point,
-            Destination destination,
-            CheckpointOptions options) {
+            CompletableFuture<CheckpointReport> result, Point point, Destination destination, Rules rules) {
         try {
             // The point is closed first, so a callback may close the store or take a checkpoint.
-            Futures.complete(result, finishOnce(point, destination, options));
+            Futures.complete(result, finishOnce(point, destination, rules));
         } catch (RuntimeException | Error e) {
             Futures.fail(result, e);
         }
     }
 
-    private CheckpointReport finishOnce(Point point, Destination destination, CheckpointOptions options) {
+    private CheckpointReport finishOnce(Point point, Destination destination, Rules rules) {
         try {
-            return finishInOrder(point, destination, Rules.of(options));
+            return finishInOrder(point, destination, rules);
         } catch (CorruptionException e) {
             throw explain(e, damage.recheck(e.file()));
         }
