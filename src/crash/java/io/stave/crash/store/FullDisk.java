@@ -208,14 +208,18 @@ public final class FullDisk {
                 : WriteOptions.defaults();
     }
 
-    /** Puts new keys, overwriting one in three, until the disk stays full. Returns the number of new keys. */
+    /**
+     * Puts new keys until the disk stays full, and returns their number. Up to the first refusal, one put in three is
+     * an overwrite. Later ones would be admitted if they are shorter, and make room without end.
+     */
     private int fill() {
         int filled = 0;
         long refusedSince = 0;
         long merges = 0;
+        boolean refused = false;
         List<Integer> keys = new ArrayList<>(acknowledged.keySet());
         while (true) {
-            boolean another = keys.isEmpty() || random.nextInt(3) > 0;
+            boolean another = refused || keys.isEmpty() || random.nextInt(3) > 0;
             int key = another ? nextKey : keys.get(random.nextInt(keys.size()));
             if (put(key)) {
                 if (another) {
@@ -225,6 +229,7 @@ public final class FullDisk {
                 refusedSince = 0;
                 continue;
             }
+            refused = true;
             // Merging may reclaim overwritten values: once if manual, or for as long as background merges make
             // progress.
             long merged = store.stats().merges().count();
