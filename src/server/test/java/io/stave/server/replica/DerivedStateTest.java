@@ -17,6 +17,7 @@ import io.stave.Snapshot;
 import io.stave.Stave;
 import io.stave.StoreFullException;
 import io.stave.engine.spi.ExpiryCursor;
+import io.stave.engine.spi.SelectiveCheckpoints;
 import io.stave.server.replica.codec.TransactionCodec;
 import io.stave.server.service.ChildShard;
 import io.stave.server.service.Command;
@@ -106,7 +107,7 @@ class DerivedStateTest {
 
     private Stave open(String name, Options options) {
         valuesRead = 0;
-        return (Stave) observed(Stave.open(directory.resolve(name), options), Stave.class);
+        return (Stave) observed(Stave.open(directory.resolve(name), options), Stave.class, SelectiveCheckpoints.class);
     }
 
     private LocalReplica standalone(String name, Map<Namespace, Long> quotas) {
