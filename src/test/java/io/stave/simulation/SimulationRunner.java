@@ -5,8 +5,8 @@ import java.lang.management.ManagementFactory;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Simulates seeds in a process of its own, until one fails or the CPU time is used up. It takes the first seed and the
- * seconds as arguments, and prints one line with the outcome.
+ * Simulates a range of seeds in a process of its own. The arguments are the first seed, the end of the range, and a
+ * limit in CPU-seconds. The last line of the output starts with the first seed that has not passed.
  */
 public final class SimulationRunner {
 
@@ -15,46 +15,51 @@ public final class SimulationRunner {
 
     private static final long POLL_MILLIS = 200;
 
+    /** Twice the CPU time of the slowest runs. */
+    private static final long MAX_RUN_NANOS = TimeUnit.SECONDS.toNanos(40);
+
     private static volatile long seed;
 
     private SimulationRunner() {}
 
     public static void main(String[] arguments) throws InterruptedException {
-        long first = Long.parseLong(arguments[0]);
-        long limit = TimeUnit.SECONDS.toNanos(Long.parseLong(arguments[1]));
-        seed = first;
-        Thread simulation = new Thread(SimulationRunner::simulate);
+        seed = Long.parseLong(arguments[0]);
+        long end = Long.parseLong(arguments[1]);
+        long limit = TimeUnit.SECONDS.toNanos(Long.parseLong(arguments[2]));
+        Thread simulation = new Thread(() -> simulate(end));
         simulation.start();
-        long longestRun = limit / 2;
-        long current = first;
-        for (long since = cpuNanos(); simulation.isAlive() && cpuNanos() < limit; simulation.join(POLL_MILLIS)) {
-            if (seed != current) {
+        long current = seed;
+        for (long since = cpuNanos(); simulation.isAlive(); simulation.join(POLL_MILLIS)) {
+            if (cpuNanos() > limit) {
+                exit(EXIT_PASSED, "is beyond the time limit");
+            } else if (seed != current) {
                 current = seed;
                 since = cpuNanos();
-            } else if (cpuNanos() - since > longestRun) {
-                end(EXIT_FAILED, "seed " + seed + ": an endless loop");
+            } else if (cpuNanos() - since > MAX_RUN_NANOS) {
+                exit(EXIT_FAILED, "loops endlessly");
             }
         }
-        end(simulation.isAlive() ? EXIT_PASSED : EXIT_FAILED, (seed - first) + " runs");
+        exit(EXIT_FAILED, "has thrown outside its steps");
     }
 
-    private static void simulate() {
-        for (; ; seed++) {
+    private static void simulate(long end) {
+        for (; seed < end; seed++) {
             Scenario scenario = Scenario.of(seed);
             Simulation.Result result = Simulation.run(scenario);
             if (result.failure() != null) {
-                end(EXIT_FAILED, "seed " + seed + ": " + new Failure(scenario, result).kind());
+                exit(EXIT_FAILED, "fails with " + new Failure(scenario, result).kind());
             }
         }
+        exit(EXIT_PASSED, "is the end");
     }
 
     private static long cpuNanos() {
         return ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getProcessCpuTime();
     }
 
-    /** The threads of a failed run may never end. */
-    private static void end(int exitCode, String outcome) {
-        System.out.println(outcome + ", after " + TimeUnit.NANOSECONDS.toSeconds(cpuNanos()) + " s");
+    /** Halts, because the threads of a failed run may never end. */
+    private static synchronized void exit(int exitCode, String outcome) {
+        System.out.println(seed + " " + outcome.replace('\n', ' '));
         System.out.flush();
         Runtime.getRuntime().halt(exitCode);
     }
