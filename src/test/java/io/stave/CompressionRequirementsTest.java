@@ -1,5 +1,6 @@
 package io.stave;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -266,7 +267,7 @@ class CompressionRequirementsTest {
         public static void firstReadUsesTheReserve(Path path, AtomicReference<BooleanSupplier> full)
                 throws IOException {
             SimulatedDirectory disk = copy(path, 64 << 20);
-            try (Stave store = Engine.open(disk, OPTIONS, true)) {
+            try (Stave store = Engine.open(disk, OPTIONS, INLINE)) {
                 int reserve = reserveLength(disk);
                 full.set(() -> reserveLength(disk) > reserve - (1 << 20));
                 assertArrayEquals(new byte[1000], store.get(KEY));
@@ -276,7 +277,7 @@ class CompressionRequirementsTest {
         public static void smallReserveIsKeptForDeletes(Path path, AtomicReference<BooleanSupplier> full)
                 throws IOException {
             SimulatedDirectory disk = copy(path, 8 << 20);
-            try (Stave store = Engine.open(disk, OPTIONS, true)) {
+            try (Stave store = Engine.open(disk, OPTIONS, INLINE)) {
                 int reserve = reserveLength(disk);
                 assertThrows(CompressionUnavailableException.class, () -> store.get(KEY));
                 assertEquals(reserve, reserveLength(disk));

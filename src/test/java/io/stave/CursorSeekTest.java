@@ -1,5 +1,6 @@
 package io.stave;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -22,7 +23,7 @@ class CursorSeekTest {
 
     private final SimulatedDirectory disk = new SimulatedDirectory();
     private final Stave store =
-            Engine.open(new SimulatedProcess(disk), Options.defaults().segmentLength(4096), true);
+            Engine.open(new SimulatedProcess(disk), Options.defaults().segmentLength(4096), INLINE);
     private final TypedStave<Integer, Integer> table = store.space("b").typed(Codec.INTEGER, Codec.INTEGER);
 
     @BeforeEach
@@ -61,7 +62,7 @@ class CursorSeekTest {
     void everyViewSeeksLikeStartAt() {
         assertSeeksLikeStartAt(store);
         try (Snapshot snapshot = store.snapshot();
-                ReadOnlyStave reader = ReadOnlyEngine.open(new SimulatedProcess(disk), Options.defaults(), true)) {
+                ReadOnlyStave reader = ReadOnlyEngine.open(new SimulatedProcess(disk), Options.defaults(), INLINE)) {
             table.deleteRange(200, 300);
             assertSeeksLikeStartAt(snapshot);
             assertSeeksLikeStartAt(reader);

@@ -1,5 +1,6 @@
 package io.stave;
 
+import static io.stave.engine.support.TestSettings.THREADED;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -36,7 +37,7 @@ class DamagedKeyInHandleTest {
     private final Options options = Options.defaults().mergePolicy(MergePolicy.manual());
     private final SimulatedDirectory disk = new SimulatedDirectory();
     private final GateDirectory directory = new GateDirectory(disk);
-    private final Stave store = Engine.open(directory, options, false);
+    private final Stave store = Engine.open(directory, options, THREADED);
 
     @BeforeEach
     void damage() throws IOException {

@@ -1,5 +1,6 @@
 package io.stave;
 
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -89,7 +90,7 @@ class LargeCommitTest {
     @Test
     void closeBetweenTwoBlobsLeavesNoFile() throws Exception {
         GateDirectory directory = new GateDirectory(RealDirectory.create(path));
-        Stave store = Engine.open(directory, Options.defaults(), false);
+        Stave store = Engine.open(directory, Options.defaults(), THREADED);
         GateDirectory.Gate gate = directory.hold(FileOp.FORCE, name -> name.endsWith(".blob"));
         Batch batch = new Batch().put(KEY, large).put(OTHER, large);
         Background<?> commit = Background.run(() -> assertThrows(StoreClosedException.class, () -> store.apply(batch)));

@@ -1,5 +1,6 @@
 package io.stave;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -84,7 +85,7 @@ class OperationMatrixTest {
             .segmentLength(1 << 14)
             .blobThreshold(1000)
             .blobChunkLength(512);
-    private final Stave store = Engine.open(disk, options, true);
+    private final Stave store = Engine.open(disk, options, INLINE);
 
     @AfterEach
     void close() {
@@ -162,7 +163,7 @@ class OperationMatrixTest {
         }
         assertEquals(Stave.NO_VERSION, store.space("s").putIfAbsent(KEY, KEY));
         delete.accept(store.space("s"));
-        try (Stave recovered = Engine.open(disk.afterCrash(CrashState.syncedOnly()), options, true)) {
+        try (Stave recovered = Engine.open(disk.afterCrash(CrashState.syncedOnly()), options, INLINE)) {
             assertEquals(List.of("r", "t"), recovered.spaces());
         }
     }

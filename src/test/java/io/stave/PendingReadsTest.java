@@ -1,5 +1,7 @@
 package io.stave;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -57,7 +59,7 @@ class PendingReadsTest {
             Options.defaults().clock(clock).blobThreshold(1000).blobChunkLength(512);
     private final SimulatedDirectory disk = new SimulatedDirectory();
     private final GateDirectory directory = new GateDirectory(disk);
-    private final Stave store = Engine.open(directory, options, false);
+    private final Stave store = Engine.open(directory, options, THREADED);
     private final TypedStave<Integer, Long> table = table(store);
     private final GateDirectory.Gate gate = new GateDirectory.Gate();
     private final AtomicBoolean holds = new AtomicBoolean();
@@ -204,7 +206,7 @@ class PendingReadsTest {
         assertEquals(10L, table.get(1), "plain reads see only published writes");
         gate.open();
         for (SimulatedDirectory crashed : call.join()) {
-            try (Stave recovered = Engine.open(crashed, options, true)) {
+            try (Stave recovered = Engine.open(crashed, options, INLINE)) {
                 assertNull(table(recovered).get(1));
             }
         }
@@ -322,7 +324,7 @@ class PendingReadsTest {
                 waiting(() -> store.transaction(tx -> tx.on(table).get(1)));
         gate.open();
         assertEquals(11L, read.join());
-        try (Stave recovered = Engine.open(disk.afterCrash(CrashState.syncedOnly()), options, true)) {
+        try (Stave recovered = Engine.open(disk.afterCrash(CrashState.syncedOnly()), options, INLINE)) {
             assertEquals(10L, table(recovered).get(1));
         }
     }

@@ -1,5 +1,6 @@
 package io.stave;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
@@ -48,7 +49,7 @@ class RangeDeleteTest {
 
     @Test
     void rangeDeleteRemovesOnlyKeysWithinTheBounds() {
-        try (Stave store = Engine.open(disk, OPTIONS, true)) {
+        try (Stave store = Engine.open(disk, OPTIONS, INLINE)) {
             put(store, "a", "b", "b/1", "b/2", "c", "d");
 
             assertEquals(2, store.deletePrefix(bytes("b/")));
@@ -77,7 +78,7 @@ class RangeDeleteTest {
     /** The deletes span several batches, and only the last one is fsynced. */
     @Test
     void largeRangeDeleteIsDurableAfterOneFsync() {
-        try (Stave store = Engine.open(disk, OPTIONS, true)) {
+        try (Stave store = Engine.open(disk, OPTIONS, INLINE)) {
             Batch puts = new Batch();
             for (int i = 0; i < 10_000; i++) {
                 puts.put(bytes("many/" + i), bytes("value"));
@@ -88,7 +89,7 @@ class RangeDeleteTest {
             assertEquals(10_000, store.deletePrefix(bytes("many/")));
 
             assertEquals(1, store.stats().commits().forces() - forces);
-            try (Stave recovered = Engine.open(disk.afterCrash(CrashState.syncedOnly()), OPTIONS, true)) {
+            try (Stave recovered = Engine.open(disk.afterCrash(CrashState.syncedOnly()), OPTIONS, INLINE)) {
                 assertEquals(List.of("other"), keys(recovered));
             }
         }
@@ -97,7 +98,7 @@ class RangeDeleteTest {
     /** Checking whether a value has expired reads its record. */
     @Test
     void rangeDeleteAlsoRemovesCorruptValues() throws IOException {
-        try (Stave store = Engine.open(disk, OPTIONS, true)) {
+        try (Stave store = Engine.open(disk, OPTIONS, INLINE)) {
             put(store, "a");
             store.put(bytes("b"), bytes("damaged"), WriteOptions.defaults().timeToLive(Duration.ofDays(1)));
             put(store, "c");
@@ -111,7 +112,7 @@ class RangeDeleteTest {
         int at = new String(content, ISO_8859_1).indexOf("damaged");
         content[at]++;
         closed.damage(segment, content);
-        try (Stave store = Engine.open(closed, OPTIONS, true)) {
+        try (Stave store = Engine.open(closed, OPTIONS, INLINE)) {
             assertThrows(CorruptionException.class, () -> store.get(bytes("b")));
 
             assertEquals(3, store.deleteRange(null, null));

@@ -1,5 +1,6 @@
 package io.stave;
 
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -31,8 +32,8 @@ class RetriedFunctionTest {
             Options.defaults().durability(Durability.OS).blobThreshold(1000).blobChunkLength(512);
 
     private final SimulatedDirectory disk = new SimulatedDirectory();
-    private final Stave store = Engine.open(disk, OPTIONS, false);
-    private final Stave other = Engine.open(new SimulatedDirectory(), OPTIONS, false);
+    private final Stave store = Engine.open(disk, OPTIONS, THREADED);
+    private final Stave other = Engine.open(new SimulatedDirectory(), OPTIONS, THREADED);
     private int attempts;
 
     @AfterEach

@@ -1,5 +1,7 @@
 package io.stave;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -87,7 +89,7 @@ class SerializabilityTest {
             .clock(new TestClock(NOW));
     private final SimulatedDirectory disk = new SimulatedDirectory();
     private final GateDirectory directory = new GateDirectory(disk);
-    private final Stave store = Engine.open(directory, options, false);
+    private final Stave store = Engine.open(directory, options, THREADED);
     private final TypedStave<Integer, Integer> data = store.space("data").typed(Codec.INTEGER, Codec.INTEGER);
 
     /** A transaction writes its id here without reading, which reveals its version but causes no conflict. */
@@ -216,7 +218,7 @@ class SerializabilityTest {
 
     /** In this mode all writes are synced, so every acknowledged one must be there, or a later write of its key. */
     private void assertSurvived(SimulatedDirectory afterCrash) {
-        try (Stave recovered = Engine.open(afterCrash, options, true)) {
+        try (Stave recovered = Engine.open(afterCrash, options, INLINE)) {
             for (int id : commits.asMap().keySet()) {
                 assertTrue(recovered.contains(commits.space().key(Codec.INTEGER.encode(id))), "lost transaction " + id);
             }

@@ -5,7 +5,7 @@ import java.util.List;
 
 /**
  * Selects how much of a large state space a test explores: a small sample in every build, more with
- * {@code -Dproof=quick}, and far more with {@code -Dproof=whole}. Tests that use this class are tagged {@code proof};
+ * {@code -Dproof=quick}, and far more with {@code -Dproof=whole}. Tests that use {@link #of} are tagged {@code proof};
  * the two longer modes run only those tests.
  */
 public final class TestDepth {
@@ -22,6 +22,11 @@ public final class TestDepth {
             case "whole" -> whole;
             default -> throw new IllegalArgumentException("-Dproof=" + EXTENT + ": expected quick or whole");
         };
+    }
+
+    /** For a test that only repeats itself: {@code .ci/run --all} and the proofs make all its repetitions. */
+    public static int repetitions(int few, int all) {
+        return Boolean.getBoolean("stave.test.all") ? all : of(few, all, all);
     }
 
     /** Returns one element in {@code oneIn} in a regular build, and all of them in a proof run. */

@@ -1,5 +1,7 @@
 package io.stave;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -31,7 +33,7 @@ class TransactionContentionTest {
     private Stave openWithSlowSync() {
         GateDirectory slow = new GateDirectory(disk);
         slow.rule((act, name, position, length) -> LockSupport.parkNanos(act == FileOp.FORCE ? 200_000 : 0));
-        return Engine.open(slow, OPTIONS, false);
+        return Engine.open(slow, OPTIONS, THREADED);
     }
 
     private List<Background<Boolean>> startTransfers(Bank bank, int perThread) {
@@ -75,7 +77,7 @@ class TransactionContentionTest {
                             .mapToLong(acknowledged::get)
                             .toArray();
                     CrashState state = crash % 4 == 0 ? CrashState.syncedOnly() : CrashState.random(crash);
-                    try (Stave recovered = Engine.open(disk.afterCrash(state), OPTIONS, true)) {
+                    try (Stave recovered = Engine.open(disk.afterCrash(state), OPTIONS, INLINE)) {
                         Bank bank = new Bank(recovered, accounts);
                         assertEquals(Bank.TOTAL, bank.total());
                         for (int thread = 0; thread < Bank.THREADS; thread++) {

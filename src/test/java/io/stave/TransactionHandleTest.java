@@ -1,5 +1,7 @@
 package io.stave;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -60,7 +62,7 @@ class TransactionHandleTest {
             .clock(clock);
     private final SimulatedDirectory disk = new SimulatedDirectory();
     private final GateDirectory directory = new GateDirectory(disk);
-    private final Stave store = Engine.open(directory, options, false);
+    private final Stave store = Engine.open(directory, options, THREADED);
     private final TypedStave<Integer, Integer> table = store.space("t").typed(Codec.INTEGER, Codec.INTEGER);
 
     @BeforeEach
@@ -348,7 +350,7 @@ class TransactionHandleTest {
 
     @Test
     void threadCanMixHandlesAndFunctionsOfSeveralStores() {
-        try (Stave other = Engine.open(new SimulatedDirectory(), options, true);
+        try (Stave other = Engine.open(new SimulatedDirectory(), options, INLINE);
                 TransactionHandle outer = store.begin();
                 TransactionHandle elsewhere = other.begin()) {
             elsewhere.put(new byte[1], new byte[1]);

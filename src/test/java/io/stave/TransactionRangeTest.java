@@ -1,5 +1,6 @@
 package io.stave;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -294,7 +295,7 @@ class TransactionRangeTest {
     @Test
     void keyThatReappearsWhenTheClockIsSetBackConflicts() {
         Options options = Options.defaults().clock(clock).mergePolicy(MergePolicy.manual());
-        try (Stave unswept = Engine.open(new SimulatedDirectory(), options, true)) {
+        try (Stave unswept = Engine.open(new SimulatedDirectory(), options, INLINE)) {
             unswept.put(key(20), VALUE, SECOND);
             clock.advance(1000);
             assertEquals(List.of(20), unswept.<List<Integer>>transaction(tx -> {

@@ -1,5 +1,6 @@
 package io.stave;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -30,7 +31,7 @@ class TransactionReaderTest {
 
     private final SimulatedDirectory disk = new SimulatedDirectory();
     private final Stave store =
-            Engine.open(disk, Options.defaults().durability(Durability.OS).blobThreshold(THRESHOLD), true);
+            Engine.open(disk, Options.defaults().durability(Durability.OS).blobThreshold(THRESHOLD), INLINE);
     private final KeySpace files = store.space("files");
 
     private static byte[] blob(int content) {

@@ -1,5 +1,7 @@
 package io.stave;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -31,7 +33,7 @@ class TransactionTableTest {
 
     private final Options options =
             Options.defaults().clock(new TestClock(1000)).durability(Durability.OS);
-    private final Stave store = Engine.open(new SimulatedDirectory(), options, false);
+    private final Stave store = Engine.open(new SimulatedDirectory(), options, THREADED);
     private final TypedStave<String, Long> table = store.space("t").typed(Codec.STRING, Codec.LONG);
     private final TypedStave<String, Long> neighbor = store.space("u").typed(Codec.STRING, Codec.LONG);
 
@@ -155,7 +157,7 @@ class TransactionTableTest {
 
     @Test
     void tableBelongsToItsStoreAndItsFunction() {
-        try (Stave other = Engine.open(new SimulatedDirectory(), options, true)) {
+        try (Stave other = Engine.open(new SimulatedDirectory(), options, INLINE)) {
             assertThrows(IllegalArgumentException.class, () -> other.transaction(tx -> tx.on(table)));
         }
         TransactionTable<String, Long> leaked = store.transaction(tx -> tx.on(table));

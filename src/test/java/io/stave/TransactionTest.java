@@ -1,5 +1,7 @@
 package io.stave;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -42,7 +44,7 @@ class TransactionTest {
             .durability(Durability.OS)
             .blobThreshold(1000)
             .blobChunkLength(512);
-    private final Stave store = Engine.open(disk, options, false);
+    private final Stave store = Engine.open(disk, options, THREADED);
     private final KeySpace space = store.space("raw");
     private final TypedStave<String, Long> numbers = store.space("numbers").typed(Codec.STRING, Codec.LONG);
     private final AtomicInteger attempts = new AtomicInteger();
@@ -253,7 +255,7 @@ class TransactionTest {
         assertThrows(IllegalArgumentException.class, () -> store.transaction(tx -> tx.get(KEY), SECOND));
 
         store.runInTransaction(tx -> tx.put(KEY, KEY), sync);
-        try (Stave recovered = Engine.open(disk.afterCrash(CrashState.syncedOnly()), options, true)) {
+        try (Stave recovered = Engine.open(disk.afterCrash(CrashState.syncedOnly()), options, INLINE)) {
             assertArrayEquals(KEY, recovered.get(KEY));
         }
     }
@@ -412,7 +414,7 @@ class TransactionTest {
 
     @Test
     void transactionRejectsKeySpaceOfAnotherStore() {
-        try (Stave other = Engine.open(new SimulatedDirectory(), options, true)) {
+        try (Stave other = Engine.open(new SimulatedDirectory(), options, INLINE)) {
             TypedStave<String, Long> typed = other.typed(Codec.STRING, Codec.LONG);
             assertThrows(
                     IllegalArgumentException.class,

@@ -1,5 +1,6 @@
 package io.stave;
 
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -100,7 +101,7 @@ class TupleCodecProperties {
 
     @Property(tries = 30)
     void prefixesMatchWholeComponents(@ForAll("keys") Set<Key> keys) {
-        try (Stave store = Engine.open(new SimulatedDirectory(), Options.defaults(), false)) {
+        try (Stave store = Engine.open(new SimulatedDirectory(), Options.defaults(), THREADED)) {
             TypedStave<Key, String> index = store.space("index").typed(KEY, Codec.STRING);
             keys.forEach(key -> index.put(key, ""));
             for (Key key : keys) {
@@ -124,7 +125,7 @@ class TupleCodecProperties {
 
     @Example
     void prefixWithOtherCodecsIsRejected() {
-        try (Stave store = Engine.open(new SimulatedDirectory(), Options.defaults(), false)) {
+        try (Stave store = Engine.open(new SimulatedDirectory(), Options.defaults(), THREADED)) {
             TypedStave<Head, String> index = store.typed(HEAD, Codec.STRING);
             assertThrows(IllegalArgumentException.class, () -> index.prefix(1L, Codec.LONG));
             assertThrows(IllegalArgumentException.class, () -> index.prefix("a", Codec.STRING, 1, Codec.INTEGER));

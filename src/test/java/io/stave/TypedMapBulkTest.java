@@ -1,5 +1,6 @@
 package io.stave;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -27,7 +28,7 @@ class TypedMapBulkTest {
     private static final Options OPTIONS = Options.defaults().mergePolicy(MergePolicy.manual());
 
     private final SimulatedDirectory disk = new SimulatedDirectory();
-    private final Stave store = Engine.open(disk, OPTIONS, true);
+    private final Stave store = Engine.open(disk, OPTIONS, INLINE);
     private final Map<String, String> map = mapOf(store);
 
     @BeforeAll
@@ -94,7 +95,7 @@ class TypedMapBulkTest {
             change.accept(map);
             change.accept(expected);
             assertEquals(1, store.stats().commits().forces() - forces);
-            try (Stave recovered = Engine.open(disk.afterCrash(CrashState.syncedOnly()), OPTIONS, true)) {
+            try (Stave recovered = Engine.open(disk.afterCrash(CrashState.syncedOnly()), OPTIONS, INLINE)) {
                 assertEquals(expected, mapOf(recovered));
             }
         }
@@ -102,7 +103,7 @@ class TypedMapBulkTest {
 
     @Test
     void bulkMethodsDoNotFsyncWithOsDurability() {
-        try (Stave fast = Engine.open(new SimulatedDirectory(), OPTIONS.durability(Durability.OS), true)) {
+        try (Stave fast = Engine.open(new SimulatedDirectory(), OPTIONS.durability(Durability.OS), INLINE)) {
             long forces = fast.stats().commits().forces();
             mapOf(fast).putAll(entries(10));
             assertTrue(mapOf(fast).keySet().removeAll(entries(10).keySet()));

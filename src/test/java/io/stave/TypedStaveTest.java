@@ -1,5 +1,6 @@
 package io.stave;
 
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -28,7 +29,7 @@ class TypedStaveTest {
     private static final WriteOptions EXPIRING = WriteOptions.defaults().expiry(EXPIRY);
     private static final Duration WAIT = Duration.ofSeconds(30);
 
-    private final Stave store = Engine.open(new SimulatedDirectory(), Options.defaults(), false);
+    private final Stave store = Engine.open(new SimulatedDirectory(), Options.defaults(), THREADED);
     private final KeySpace space = store.space("m");
     private final TypedStave<String, Long> stock = space.typed(Codec.STRING, Codec.LONG);
 

@@ -176,8 +176,8 @@ final class AcceleratorBench {
     }
 
     private void mappedAppends() throws Exception {
-        try (Stave slow = Engine.open(appending(false), OPTIONS, false);
-                Stave fast = Engine.open(appending(true), OPTIONS, false)) {
+        try (Stave slow = Engine.open(appending(false), OPTIONS, EngineSettings.DEFAULT);
+                Stave fast = Engine.open(appending(true), OPTIONS, EngineSettings.DEFAULT)) {
             compare("mapped appends", 15, on -> repeat(() -> (on ? fast : slow).put(anyKey(), new byte[200])));
         }
     }

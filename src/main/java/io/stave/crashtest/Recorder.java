@@ -214,7 +214,7 @@ final class Recorder {
             syncs.request(write); // the store promises this in every mode
         }
         boolean expires = group.expiry(record) != RecordFormat.NO_EXPIRY;
-        if (group.isTombstone(record)) {
+        if (!group.isPut(record)) {
             contents.delete(key);
         } else if (blob == null) {
             contents.put(key, expires, group.copyValue(record));

@@ -40,7 +40,7 @@ import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.lock.EagerInitialization;
 import io.stave.engine.lock.StackGuard;
-import io.stave.engine.merge.BackgroundMerge;
+import io.stave.engine.merge.SpaceRetries;
 import io.stave.engine.read.PointReads;
 import io.stave.engine.spi.SelectiveCheckpoints;
 import io.stave.engine.storage.Storage;
@@ -78,6 +78,7 @@ public final class Engine extends AbstractStoreReader
     private final StoreCloser closer;
 
     private final PutExpiry expiries;
+    private final SpaceRetries spaceRetries;
     private final TransactionContext transactions;
 
     private Engine(StoreComponents components) {
@@ -90,6 +91,11 @@ public final class Engine extends AbstractStoreReader
         this.storage = components.storage;
         this.closer = new StoreCloser(components);
         this.expiries = new PutExpiry(components.writes.queue, storage.reads, storage.clock);
+        this.spaceRetries = new SpaceRetries(
+                components.writes.queue,
+                components.maintenance.backgroundMerge,
+                components.maintenance.merger,
+                storage.options.mergePolicy());
         this.transactions = new TransactionContext(
                 this,
                 components.writes.queue,
@@ -99,7 +105,7 @@ public final class Engine extends AbstractStoreReader
                 components.queries.keys(),
                 components.queries::transactionSnapshot,
                 storage.publication::published,
-                this::submit,
+                spaceRetries::submit,
                 components.writes.blobs,
                 storage.options.batchBytes(),
                 components.purger,
@@ -115,18 +121,10 @@ public final class Engine extends AbstractStoreReader
         } catch (IOException e) {
             throw new StoreIOException("cannot open the directory " + path + ": " + FileErrors.describe(e), e);
         }
-        return open(directory, options, false);
+        return open(directory, options, EngineSettings.DEFAULT);
     }
 
-    /**
-     * Opens the store in {@code directory}. Closing the store closes the directory.
-     *
-     * @param inline whether background work runs on the calling threads, for tests that step through it
-     */
-    public static Stave open(StoreDirectory directory, Options options, boolean inline) {
-        return open(directory, options, EngineSettings.of(inline));
-    }
-
+    /** Opens the store in {@code directory}. Closing the store closes the directory. */
     public static Stave open(StoreDirectory directory, Options options, EngineSettings settings) {
         EagerInitialization.run();
         try {
@@ -331,54 +329,12 @@ public final class Engine extends AbstractStoreReader
         Object jfrEvent = storage.events.beginOperation();
         try (StagedBlobs blobs = components.writes.blobs.stage(() -> BatchWrites.conditionsOf(batch, storage))) {
             WriteRequest request = blobs.referredBy(batch(batch, writeOptions, blobs));
-            long unused = submit(request);
+            long unused = spaceRetries.submit(request);
             return request.result();
         } catch (StagedBlobs.KnownConflictException e) {
             return e.result;
         } finally {
             storage.events.ended(jfrEvent, "apply");
-        }
-    }
-
-    /**
-     * Writes free space only through a later merge. On a full disk, those that do wait for that merge instead of
-     * failing, so that a full store can be emptied.
-     */
-    private long submit(WriteRequest request) {
-        BackgroundMerge merges = components.maintenance.backgroundMerge;
-        boolean inVain = false;
-        while (true) {
-            long rounds = merges.gainfulRounds();
-            try {
-                return writeOrBorrow(request);
-            } catch (StoreFullException e) {
-                if (!request.waitsForRoom()) {
-                    throw e;
-                }
-                boolean gained = merges.awaitRoom(rounds);
-                // One more attempt follows, since the inputs of an earlier round may have been deleted meanwhile.
-                if (!gained && (inVain || !merges.runsByItself())) {
-                    throw e;
-                }
-                inVain = !gained;
-            }
-        }
-    }
-
-    private long writeOrBorrow(WriteRequest request) {
-        try {
-            return components.writes.queue.write(request);
-        } catch (StoreFullException e) {
-            // Deletes are refused until a merge has returned the loan.
-            if (!request.wantsLoan() || !components.maintenance.backgroundMerge.runsByItself()) {
-                throw e;
-            }
-        }
-        request.mayBorrow(true);
-        try {
-            return components.maintenance.merger.lendSpace(() -> components.writes.queue.write(request));
-        } finally {
-            request.mayBorrow(false);
         }
     }
 
@@ -590,7 +546,7 @@ public final class Engine extends AbstractStoreReader
     private long write(String operation, Write write) {
         Object jfrEvent = storage.events.beginOperation();
         try {
-            return submit(WriteRequest.of(write));
+            return spaceRetries.submit(WriteRequest.of(write));
         } finally {
             storage.events.ended(jfrEvent, operation);
         }

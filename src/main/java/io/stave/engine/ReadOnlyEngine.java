@@ -67,18 +67,10 @@ public final class ReadOnlyEngine extends AbstractStoreReader implements ReadOnl
         } catch (IOException e) {
             throw new StoreIOException("cannot open the directory " + path + ": " + FileErrors.describe(e), e);
         }
-        return open(directory, options, false);
+        return open(directory, options, EngineSettings.DEFAULT);
     }
 
-    /**
-     * Opens the store in {@code directory}. Closing the store closes the directory.
-     *
-     * @param inline whether background work runs on the calling threads, for tests that step through it
-     */
-    public static ReadOnlyStave open(StoreDirectory directory, Options options, boolean inline) {
-        return open(directory, options, EngineSettings.of(inline));
-    }
-
+    /** Opens the store in {@code directory}. Closing the store closes the directory. */
     public static ReadOnlyStave open(StoreDirectory directory, Options options, EngineSettings settings) {
         EagerInitialization.run();
         Path path = directory.path();

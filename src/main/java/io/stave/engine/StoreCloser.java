@@ -144,9 +144,7 @@ public final class StoreCloser {
         }
         components.writes.periodicSync.close();
         components.ticker.close();
-        if (!storage.settings.inline()) {
-            components.statsFile.close();
-        }
+        components.statsFile.close();
         storage.manifestEditor.ignoreFollowers();
     }
 

@@ -78,9 +78,7 @@ public final class StoreOpener {
         // In these cases, only the merge thread knows whether there is anything to do.
         boolean undecided = deferred
                 || storage.segments.list().stream().anyMatch(segment -> segment.earliestExpiry() != Segment.NO_EXPIRY);
-        if (!storage.settings.inline()) {
-            components.maintenance.catchUp.atOpen(undecided);
-        }
+        components.maintenance.catchUp.atOpen(undecided);
         if (!deferred) {
             components.maintenance.damage.start();
             components.maintenance.backgroundMerge.start();

@@ -1,5 +1,6 @@
 package io.stave.cache;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -33,7 +34,7 @@ class ColdCacheTest {
                 bytesRead.addAndGet(operation == FileOp.READ && GateDirectory.segment(name) ? length : 0));
         ClassLoader loader = getClass().getClassLoader();
         CacheOptions options = CacheOptions.defaults();
-        try (Stave store = Engine.open(directory, Options.defaults(), true);
+        try (Stave store = Engine.open(directory, Options.defaults(), INLINE);
                 JCacheManager manager =
                         new JCacheManager(new JCacheProvider(), path.toUri(), loader, new Properties());
                 JCache<String, String> cache = new JCache<>(
@@ -58,7 +59,7 @@ class ColdCacheTest {
         directory.resident(false);
         ClassLoader loader = getClass().getClassLoader();
         CacheOptions options = CacheOptions.defaults();
-        try (Stave store = Engine.open(directory, Options.defaults(), true);
+        try (Stave store = Engine.open(directory, Options.defaults(), INLINE);
                 JCacheManager manager =
                         new JCacheManager(new JCacheProvider(), path.toUri(), loader, new Properties());
                 JCache<String, String> cache = new JCache<>(

@@ -1,5 +1,6 @@
 package io.stave.cli;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -15,7 +16,6 @@ import io.stave.WriteOptions;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.Units;
 import io.stave.engine.Engine;
-import io.stave.engine.common.EngineSettings;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.io.RealDirectory;
@@ -54,8 +54,7 @@ class CommandsAgreeTest {
                 .mergePolicy(MergePolicy.manual())
                 .clock(Clock.fixed(Instant.parse("2020-01-01T00:00:00Z"), ZoneOffset.UTC));
         WriteOptions expiring = WriteOptions.defaults().timeToLive(Duration.ofDays(1));
-        try (Stave open =
-                Engine.open(RealDirectory.open(store), options.durability(Durability.OS), EngineSettings.INLINE)) {
+        try (Stave open = Engine.open(RealDirectory.open(store), options.durability(Durability.OS), INLINE)) {
             for (int i = 0; i < 50; i++) {
                 open.put(bytes("dropped/" + i % 45), new byte[3000]);
                 open.put(bytes("dropped/expired/" + i), new byte[100], expiring);
@@ -101,7 +100,7 @@ class CommandsAgreeTest {
     @Test
     void forecastMentionsTheBlobsOfDroppedKeys() throws IOException {
         try (Stave open =
-                Engine.open(RealDirectory.open(store), Options.defaults().blobThreshold(4096), EngineSettings.INLINE)) {
+                Engine.open(RealDirectory.open(store), Options.defaults().blobThreshold(4096), INLINE)) {
             open.put(bytes("file/1"), new byte[100 << 10]);
             open.put(bytes("other"), new byte[50 << 10]);
             open.dropPrefix(bytes("file/"));

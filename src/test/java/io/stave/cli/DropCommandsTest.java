@@ -1,5 +1,6 @@
 package io.stave.cli;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -16,7 +17,6 @@ import io.stave.cli.inspect.StoreView;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
-import io.stave.engine.common.EngineSettings;
 import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.RealDirectory;
@@ -148,7 +148,7 @@ class DropCommandsTest {
     @Test
     void segmentShowListsDropsAndTheirEnds() throws IOException {
         long home;
-        try (Stave open = Engine.open(RealDirectory.open(store), OPTIONS, EngineSettings.INLINE)) {
+        try (Stave open = Engine.open(RealDirectory.open(store), OPTIONS, INLINE)) {
             open.space("new").drop();
             while (StoreInternals.purge(open)) {}
             open.space("old").dropPrefix(bytes("k1"));

@@ -2,6 +2,7 @@ package io.stave.cli;
 
 import static io.stave.cli.SampleStore.assertContains;
 import static io.stave.cli.SampleStore.bytes;
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.stave.Durability;
@@ -57,7 +58,7 @@ class ImageCommandsTest {
 
     /** An inline store keeps its image, however small it is. */
     private static Stave open(Path path) throws IOException {
-        return Engine.open(RealDirectory.create(path), OPTIONS, true);
+        return Engine.open(RealDirectory.create(path), OPTIONS, INLINE);
     }
 
     private static void put(Stave open, int keys) {
@@ -152,7 +153,7 @@ class ImageCommandsTest {
             open.put(bytes("key-0"), new byte[1], WriteOptions.defaults().expiry(expiry));
         }
         try (Stave open = Engine.open(
-                RealDirectory.create(store), OPTIONS.clock(InstantSource.fixed(expiry.plusSeconds(1))), true)) {
+                RealDirectory.create(store), OPTIONS.clock(InstantSource.fixed(expiry.plusSeconds(1))), INLINE)) {
             open.planMerge(); // sweeps
             StoreInternals.saveTables(open, index -> index == table);
         }

@@ -1,5 +1,6 @@
 package io.stave.cli;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -11,7 +12,6 @@ import io.stave.Stave;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
-import io.stave.engine.common.EngineSettings;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.RealDirectory;
 import java.io.IOException;
@@ -31,7 +31,7 @@ class RepairDroppedKeysTest {
     @CsvSource({"false,false", "true,false", "false,true", "true,true"})
     void onlyOtherKeysAreListed(boolean finished, boolean manifestLost) throws IOException {
         Options options = Options.defaults().mergePolicy(MergePolicy.manual());
-        try (Stave open = Engine.open(RealDirectory.open(store), options, EngineSettings.INLINE)) {
+        try (Stave open = Engine.open(RealDirectory.open(store), options, INLINE)) {
             open.put("dropped-key".getBytes(ISO_8859_1), new byte[100]);
             open.put("other-key".getBytes(ISO_8859_1), new byte[100]);
             open.dropPrefix("dropped".getBytes(ISO_8859_1));

@@ -1,5 +1,6 @@
 package io.stave.cli;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -11,7 +12,6 @@ import io.stave.Stave;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
-import io.stave.engine.common.EngineSettings;
 import io.stave.engine.io.Operation;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.SimulatedProcess;
@@ -38,7 +38,7 @@ class StoreFileNamesTest {
         SimulatedDirectory disk = new SimulatedDirectory().keepHistory();
         SimulatedDirectory checkpoint = new SimulatedDirectory().keepHistory();
         Options options = Options.defaults().segmentLength(4096).blobThreshold(1000);
-        try (Stave store = Engine.open(new SimulatedProcess(disk), options, EngineSettings.INLINE)) {
+        try (Stave store = Engine.open(new SimulatedProcess(disk), options, INLINE)) {
             for (int i = 0; i < 20; i++) {
                 store.space("a").put(new byte[] {(byte) (i % 10)}, new byte[i == 19 ? 2000 : 500]);
             }

@@ -1,5 +1,6 @@
 package io.stave.engine;
 
+import static io.stave.engine.support.TestSettings.THREADED;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -66,7 +67,7 @@ class CloseTest {
 
     private void open(Options options) throws IOException {
         directory = new GateDirectory(RealDirectory.create(path));
-        store = Engine.open(directory, options, false);
+        store = Engine.open(directory, options, THREADED);
     }
 
     @AfterEach

@@ -1,5 +1,6 @@
 package io.stave.engine;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -22,7 +23,7 @@ class CloseWithoutMemoryTest {
     void closeReleasesEverythingWhenOutOfMemory() {
         SimulatedDirectory disk = new SimulatedDirectory();
         GateDirectory gate = new GateDirectory(disk);
-        Stave store = Engine.open(gate, Options.defaults().segmentLength(4096), true);
+        Stave store = Engine.open(gate, Options.defaults().segmentLength(4096), INLINE);
         store.put(new byte[] {1}, new byte[] {2});
         int[] manifests = {0}; // the first seals the segment, the second completes the close
         gate.rule((act, name, position, length) -> {
@@ -35,7 +36,7 @@ class CloseWithoutMemoryTest {
                 assertThrows(StoreFailedException.class, store::close).getCause());
         assertEquals(List.of(), disk.leaks());
         try (Stave again = Engine.open(
-                disk.afterCrash(CrashState.everything()), Options.defaults().segmentLength(4096), true)) {
+                disk.afterCrash(CrashState.everything()), Options.defaults().segmentLength(4096), INLINE)) {
             assertArrayEquals(new byte[] {2}, again.get(new byte[] {1}));
         }
     }

@@ -1,5 +1,7 @@
 package io.stave.engine;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.THREADED;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -45,7 +47,7 @@ class ExpiryTest {
     private final TestClock clock = new TestClock(START);
     private final Options options = Options.defaults().segmentLength(4096).clock(clock);
     private SimulatedDirectory directory = new SimulatedDirectory();
-    private Stave store = Engine.open(directory, options, true);
+    private Stave store = Engine.open(directory, options, INLINE);
 
     @BeforeAll
     static void silenceLogging() {
@@ -61,7 +63,7 @@ class ExpiryTest {
     private void reopen() {
         store.close();
         directory = directory.afterCrash(CrashState.syncedOnly());
-        store = Engine.open(directory, options, true);
+        store = Engine.open(directory, options, INLINE);
     }
 
     @Test
@@ -165,7 +167,7 @@ class ExpiryTest {
         scanned.delete("0000000000000001.hint");
         for (SimulatedDirectory found : List.of(directory.afterCrash(CrashState.syncedOnly()), scanned)) {
             clock.set(START + 999);
-            try (Stave reopened = Engine.open(found, options, true)) {
+            try (Stave reopened = Engine.open(found, options, INLINE)) {
                 assertTrue(shows(reopened, KEY));
                 clock.set(START + 1000);
                 assertFalse(shows(reopened, KEY));
@@ -284,7 +286,7 @@ class ExpiryTest {
         directory = directory.afterCrash(CrashState.syncedOnly());
         directory.damage("0000000000000001.seg", segment);
         clock.advance(100_000);
-        store = Engine.open(directory, options, true);
+        store = Engine.open(directory, options, INLINE);
         assertThrows(CorruptionException.class, () -> store.get(KEY));
         assertThrows(CorruptionException.class, () -> store.contains(KEY));
         assertThrows(CorruptionException.class, () -> store.putIfAbsent(KEY, VALUE));
@@ -333,7 +335,7 @@ class ExpiryTest {
     @Test
     void batchReadsTheClockOnceForConditionsAndOnceForTtls() {
         store.close();
-        store = Engine.open(new SimulatedDirectory(), options.clock(tickingClock()), true);
+        store = Engine.open(new SimulatedDirectory(), options.clock(tickingClock()), INLINE);
         for (int i = 0; i < 20; i++) {
             WriteOptions together =
                     WriteOptions.defaults().expiry(clock.instant().plusMillis(10));
@@ -407,7 +409,7 @@ class ExpiryTest {
     @Test
     void setExpiryLosesNoConcurrentWrite() throws Exception {
         store.close();
-        store = Engine.open(new SimulatedDirectory(), options, false);
+        store = Engine.open(new SimulatedDirectory(), options, THREADED);
         store.put(KEY, ByteBuffer.allocate(4).array());
         int rounds = 400;
         Background<Boolean> expiries = Background.start(() -> {
@@ -443,7 +445,7 @@ class ExpiryTest {
             return clock.instant();
         };
         store.close();
-        store = Engine.open(new SimulatedDirectory(), options.clock(slow), true);
+        store = Engine.open(new SimulatedDirectory(), options.clock(slow), INLINE);
         List<Boolean> answers = new ArrayList<>();
         List<Runnable> reads = List.of(
                 () -> answers.add(store.get(KEY) != null),
@@ -478,7 +480,7 @@ class ExpiryTest {
     @Test
     void expiredReadInOneStoreDoesNotAffectReadsInAnother() {
         TestClock otherClock = new TestClock(START);
-        try (Stave other = Engine.open(new SimulatedDirectory(), options.clock(otherClock), true)) {
+        try (Stave other = Engine.open(new SimulatedDirectory(), options.clock(otherClock), INLINE)) {
             store.put(KEY, VALUE, SECOND);
             other.put(KEY, VALUE, SECOND);
             otherClock.advance(1000);

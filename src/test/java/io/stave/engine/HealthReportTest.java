@@ -1,5 +1,6 @@
 package io.stave.engine;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -36,7 +37,7 @@ class HealthReportTest {
     private final SimulatedDirectory disk = new SimulatedDirectory();
 
     private Stave open() {
-        return Engine.open(disk, OPTIONS, true);
+        return Engine.open(disk, OPTIONS, INLINE);
     }
 
     @Test
@@ -99,7 +100,7 @@ class HealthReportTest {
     @Test
     void otherFatalErrorIsNotReportedAsFailedFsync() throws IOException {
         GateDirectory gated = new GateDirectory(disk);
-        try (Stave store = Engine.open(gated, OPTIONS, true)) {
+        try (Stave store = Engine.open(gated, OPTIONS, INLINE)) {
             store.put(Keys.value(1, 8), Keys.value(1, 100));
             GateDirectory.Rule broken = gated.rule((act, name, position, length) -> {
                 if (act == GateDirectory.FileOp.WRITE) {

@@ -1,5 +1,6 @@
 package io.stave.engine;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -47,7 +48,7 @@ class HintCheckTest {
 
     @BeforeEach
     void damageHintsThatTheImageCovers() throws IOException {
-        try (Stave store = Engine.open(RealDirectory.create(path), OPTIONS, true)) {
+        try (Stave store = Engine.open(RealDirectory.create(path), OPTIONS, INLINE)) {
             for (int i = 0; i < KEYS; i++) {
                 store.put(new byte[] {(byte) (i >> 8), (byte) i}, new byte[50]);
             }

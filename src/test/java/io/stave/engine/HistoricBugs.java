@@ -1,5 +1,6 @@
 package io.stave.engine;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.stave.Durability;
@@ -23,7 +24,7 @@ abstract class HistoricBugs {
     static final WriteOptions UNSYNCED = WriteOptions.defaults().durability(Durability.OS);
 
     SimulatedDirectory directory = new SimulatedDirectory();
-    Stave store = Engine.open(directory, OPTIONS, true);
+    Stave store = Engine.open(directory, OPTIONS, INLINE);
 
     @BeforeAll
     static void silenceLogging() {
@@ -39,7 +40,7 @@ abstract class HistoricBugs {
     /** Crashes, keeping only synced data, and reopens. */
     void powerCut() {
         directory = directory.crash(CrashState.syncedOnly());
-        store = Engine.open(directory, OPTIONS, true);
+        store = Engine.open(directory, OPTIONS, INLINE);
     }
 
     /** Fills the rest of the active segment with one record, so that the next write rolls. */

@@ -1,5 +1,6 @@
 package io.stave.engine;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -55,10 +56,10 @@ class HistoricBugsTest extends HistoricBugs {
                 scanned.delete(name);
             }
         }
-        store = Engine.open(hinted, OPTIONS, true);
+        store = Engine.open(hinted, OPTIONS, INLINE);
         Map<Long, Long> live = liveBytes();
         long expected = 0;
-        try (Stave rebuilt = Engine.open(scanned, OPTIONS, true)) {
+        try (Stave rebuilt = Engine.open(scanned, OPTIONS, INLINE)) {
             for (int i = 0; i < 7; i++) {
                 byte[] value = store.get(Keys.key(i));
                 assertArrayEquals(value, rebuilt.get(Keys.key(i)));
@@ -116,7 +117,7 @@ class HistoricBugsTest extends HistoricBugs {
         store.put(key("torn"), new byte[] {2}, UNSYNCED);
         Operation last = directory.unsynced().get(directory.unsynced().size() - 1);
         directory = directory.crash(CrashState.torn(last.index(), last.length() - 1));
-        store = Engine.open(directory, OPTIONS, true);
+        store = Engine.open(directory, OPTIONS, INLINE);
         assertFalse(store.contains(key("torn")));
         store.close();
 
@@ -132,7 +133,7 @@ class HistoricBugsTest extends HistoricBugs {
             }
         }
         directory.damage(hint, content);
-        store = Engine.open(directory, OPTIONS, true);
+        store = Engine.open(directory, OPTIONS, INLINE);
         assertEquals(hint, store.recoveryReport().hintsRejected().get(0).fileName());
         assertFalse(store.contains(key("First")));
         assertArrayEquals(new byte[] {1}, store.get(key("first")));
@@ -147,7 +148,7 @@ class HistoricBugsTest extends HistoricBugs {
         assertTrue(forced(() -> store.delete(key("a"))));
         store.close();
         directory = directory.afterCrash(CrashState.everything());
-        store = Engine.open(directory, OPTIONS.durability(Durability.OS), true);
+        store = Engine.open(directory, OPTIONS.durability(Durability.OS), INLINE);
         store.put(key("first"), new byte[1]); // creates the segment, which fsyncs it
         assertFalse(forced(() -> store.put(key("b"), new byte[1])));
         assertTrue(forced(() -> store.put(key("b"), new byte[1], sync)));
@@ -210,12 +211,12 @@ class HistoricBugsTest extends HistoricBugs {
             store.put(key("k"), new byte[100]);
             store.put(key("k"), new byte[3900]);
             directory = directory.crash(CrashState.random(i));
-            store = Engine.open(directory, OPTIONS, true);
+            store = Engine.open(directory, OPTIONS, INLINE);
             store.merge();
         }
         reopen();
         List<String> files = directory.list();
-        assertTrue(files.size() <= 6, files::toString);
+        assertTrue(files.size() <= 7, files::toString);
         for (String name : files) {
             assertTrue(name.equals("LOCK") || directory.content(name).length > 0, name);
         }
@@ -229,7 +230,7 @@ class HistoricBugsTest extends HistoricBugs {
             directory = directory.crash(CrashState.everything());
             directory.damage("LOCK", garbage);
             directory.damage("OWNER", garbage);
-            store = Engine.open(directory, OPTIONS, true);
+            store = Engine.open(directory, OPTIONS, INLINE);
             assertEquals(1, store.stats().keys());
         }
     }
@@ -260,7 +261,7 @@ class HistoricBugsTest extends HistoricBugs {
 
     private void crashWithoutDataLoss() {
         directory = directory.crash(CrashState.everything());
-        store = Engine.open(directory, OPTIONS, true);
+        store = Engine.open(directory, OPTIONS, INLINE);
     }
 
     /** Bug 17, HaloDB: {@code (byte) key.length}. */

@@ -1,5 +1,7 @@
 package io.stave.engine;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -71,7 +73,7 @@ class HistoricMergeBugsTest extends HistoricBugs {
         store.close();
         directory = new SimulatedDirectory();
         GateDirectory gated = new GateDirectory(directory);
-        store = Engine.open(gated, OPTIONS, false);
+        store = Engine.open(gated, OPTIONS, THREADED);
         store.put(key("k"), new byte[] {1});
         store.put(key("dead"), new byte[] {1});
         store.put(key("dead"), new byte[] {2});
@@ -129,7 +131,7 @@ class HistoricMergeBugsTest extends HistoricBugs {
         store.close();
         SimulatedDirectory recording =
                 directory.afterCrash(CrashState.everything()).keepHistory();
-        store = Engine.open(recording, OPTIONS, true);
+        store = Engine.open(recording, OPTIONS, INLINE);
         assertFalse(store.merge().isEmpty());
         Replay replay = recording.replay();
         int tried = 0;
@@ -138,7 +140,7 @@ class HistoricMergeBugsTest extends HistoricBugs {
                 continue;
             }
             for (int kept = 0; kept <= replay.unsynced().size(); kept++) {
-                try (Stave recovered = Engine.open(replay.afterCrash(CrashState.prefix(kept)), OPTIONS, true)) {
+                try (Stave recovered = Engine.open(replay.afterCrash(CrashState.prefix(kept)), OPTIONS, INLINE)) {
                     for (int i = 10; i < 16; i++) {
                         assertArrayEquals(Keys.value(i, 700), recovered.get(Keys.key(i % 6)));
                     }
@@ -177,7 +179,7 @@ class HistoricMergeBugsTest extends HistoricBugs {
                 }
             }
         });
-        store = Engine.open(slow, OPTIONS, false);
+        store = Engine.open(slow, OPTIONS, THREADED);
         for (int i = 0; i < 6; i++) {
             store.put(key("k" + i), new byte[1500], UNSYNCED);
         }
@@ -188,7 +190,7 @@ class HistoricMergeBugsTest extends HistoricBugs {
             gate.notifyAll();
         }
         store.close();
-        try (Stave recovered = Engine.open(after, OPTIONS, true)) {
+        try (Stave recovered = Engine.open(after, OPTIONS, INLINE)) {
             assertEquals(7, recovered.stats().keys());
         }
     }
@@ -212,7 +214,7 @@ class HistoricMergeBugsTest extends HistoricBugs {
         byte[] content = directory.content("0000000000000001.seg");
         content[150] ^= 1;
         directory.damage("0000000000000001.seg", content);
-        store = Engine.open(directory, OPTIONS, true);
+        store = Engine.open(directory, OPTIONS, INLINE);
         MergeReport report = store.merge();
         assertEquals(List.of(1L), report.damagedSegments());
         assertEquals(List.of(), report.inputs());

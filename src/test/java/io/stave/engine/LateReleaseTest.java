@@ -1,5 +1,6 @@
 package io.stave.engine;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -19,7 +20,7 @@ class LateReleaseTest {
     @Test
     void closeDeletesTheFilesOfAHolderThatReleasesThemTooLate() throws IOException {
         SimulatedDirectory disk = new SimulatedDirectory();
-        try (Stave store = Engine.open(new SimulatedProcess(disk), Options.defaults(), true)) {
+        try (Stave store = Engine.open(new SimulatedProcess(disk), Options.defaults(), INLINE)) {
             store.put(new byte[1], new byte[1]);
             long version = store.put(new byte[1], new byte[2]);
             ((Engine) store).components.storage.pinnedFiles.pin(version);

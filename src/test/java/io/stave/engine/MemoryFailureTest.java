@@ -1,5 +1,6 @@
 package io.stave.engine;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -45,7 +46,7 @@ class MemoryFailureTest {
     static void fill() {
         Silence.enable();
         SimulatedDirectory directory = new SimulatedDirectory();
-        try (Stave store = Engine.open(directory, OPTIONS, true)) {
+        try (Stave store = Engine.open(directory, OPTIONS, INLINE)) {
             putKeys(store, 0, KEYS);
         }
         image = directory.afterCrash(CrashState.everything());
@@ -71,7 +72,7 @@ class MemoryFailureTest {
         for (long n = 1; calls > 0; n = n < 4 ? n + 1 : n * 3) {
             SimulatedDirectory directory = directory();
             directory.failAt(n, NO_MEMORY);
-            try (Stave store = Engine.open(directory, OPTIONS, true)) {
+            try (Stave store = Engine.open(directory, OPTIONS, INLINE)) {
                 assertEquals(KEYS, store.stats().keys());
             } catch (StaveException e) {
                 assertTrue(directory.failures() > 0, e::toString);
@@ -89,7 +90,7 @@ class MemoryFailureTest {
     @Test
     void errorAtAnyPointOfOpenLeaksNothing() throws IOException {
         SimulatedDirectory made = new SimulatedDirectory();
-        try (Stave store = Engine.open(made, OPTIONS, true)) {
+        try (Stave store = Engine.open(made, OPTIONS, INLINE)) {
             for (int segment = 0; segment < 3; segment++) {
                 putKeys(store, 0, 10);
                 store.merge();
@@ -121,7 +122,7 @@ class MemoryFailureTest {
             }
         });
         String failed = "none";
-        try (Stave store = Engine.open(directory, OPTIONS, true)) {
+        try (Stave store = Engine.open(directory, OPTIONS, INLINE)) {
             directory.remove(rule);
             assertEquals(10, store.stats().keys());
         } catch (OutOfMemoryError | StaveException e) {
@@ -135,7 +136,7 @@ class MemoryFailureTest {
     void keydirGrowthFailureStopsStoreWithoutDataLoss() {
         SimulatedDirectory directory = directory();
         int written = KEYS;
-        try (Stave store = Engine.open(directory, OPTIONS, true)) {
+        try (Stave store = Engine.open(directory, OPTIONS, INLINE)) {
             directory.failFrom(1, NO_MEMORY);
             StoreFailedException stopped = null;
             while (stopped == null && written < 4 * KEYS) {
@@ -153,7 +154,7 @@ class MemoryFailureTest {
             throw new AssertionError("close of a stopped store failed", e);
         }
         assertEquals(List.of(), directory.leaks());
-        try (Stave store = Engine.open(directory.afterCrash(CrashState.everything()), OPTIONS, true)) {
+        try (Stave store = Engine.open(directory.afterCrash(CrashState.everything()), OPTIONS, INLINE)) {
             for (int i = 0; i < written; i++) {
                 assertArrayEquals(new byte[] {(byte) i}, store.get(key(i)));
             }
@@ -164,7 +165,7 @@ class MemoryFailureTest {
     @Test
     void deletesSucceedWhenMemoryAllocationFails() {
         SimulatedDirectory directory = directory();
-        try (Stave store = Engine.open(directory, OPTIONS, true)) {
+        try (Stave store = Engine.open(directory, OPTIONS, INLINE)) {
             directory.failFrom(1, NO_MEMORY);
             for (int i = 0; i < KEYS; i++) {
                 assertTrue(store.delete(key(i)) > 0);
@@ -178,7 +179,7 @@ class MemoryFailureTest {
     @Test
     void mergeSkipsTheHintFileWhenOutOfMemory() {
         SimulatedDirectory directory = directory();
-        try (Stave store = Engine.open(directory, OPTIONS, true)) {
+        try (Stave store = Engine.open(directory, OPTIONS, INLINE)) {
             putKeys(store, 0, KEYS);
             directory.failFrom(1, NO_MEMORY);
             assertTrue(store.merge().inputs().size() > 1);
@@ -187,7 +188,7 @@ class MemoryFailureTest {
             assertArrayEquals(new byte[] {7}, store.get(key(1)));
         }
         assertEquals(List.of(), directory.leaks());
-        try (Stave store = Engine.open(directory.afterCrash(CrashState.syncedOnly()), OPTIONS, true)) {
+        try (Stave store = Engine.open(directory.afterCrash(CrashState.syncedOnly()), OPTIONS, INLINE)) {
             assertEquals(KEYS, store.stats().keys());
         }
     }
@@ -195,7 +196,7 @@ class MemoryFailureTest {
     @Test
     void recoverySkipsTheHintFileWhenOutOfMemory() {
         SimulatedDirectory directory = new SimulatedDirectory();
-        Stave store = Engine.open(directory, OPTIONS, true);
+        Stave store = Engine.open(directory, OPTIONS, INLINE);
         // As many as the first segment of a store can hold.
         int keys = 43_000;
         for (int i = 0; i < keys; i++) {
@@ -209,7 +210,7 @@ class MemoryFailureTest {
         for (int n = 60; n < 3000; n += n / 2) {
             SimulatedDirectory after = crashed.afterCrash(CrashState.everything());
             after.failAt(n, NO_MEMORY);
-            try (Stave recovered = Engine.open(after, OPTIONS, true)) {
+            try (Stave recovered = Engine.open(after, OPTIONS, INLINE)) {
                 assertEquals(keys, recovered.stats().keys());
                 opened += (int) after.failures();
             } catch (StaveException e) {

@@ -1,5 +1,6 @@
 package io.stave.engine;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -84,7 +85,7 @@ class SharedThreadsTest {
 
     @Test
     void readOnlyStoreLeavesNoThread(@TempDir Path path) throws IOException {
-        try (Stave store = Engine.open(RealDirectory.open(path), Options.defaults(), true)) {
+        try (Stave store = Engine.open(RealDirectory.open(path), Options.defaults(), INLINE)) {
             store.put(KEY, KEY);
             StoreInternals.saveTables(store, table -> table == StoreInternals.tableOf(store, KEY));
         }

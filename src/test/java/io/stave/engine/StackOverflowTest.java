@@ -8,6 +8,7 @@ import io.stave.Codec;
 import io.stave.Durability;
 import io.stave.Options;
 import io.stave.Stave;
+import io.stave.TestDepth;
 import io.stave.TransactionHandle;
 import io.stave.engine.support.Background;
 import java.nio.file.Path;
@@ -60,7 +61,7 @@ class StackOverflowTest {
                 Stave.open(path, Options.defaults().durability(Durability.OS).segmentLength(64 << 10));
         store.put(new byte[] {3}, KEY);
         call.accept(store); // FirstCallsTest covers the first
-        for (int round = 0; round < 3; round++) {
+        for (int round = 0; round < TestDepth.repetitions(2, 3); round++) {
             Background.start(() -> onStack(STACK_BYTES, () -> descend(() -> call.accept(store))))
                     .join();
             Background.start(() -> call.accept(store)).join();

@@ -4,8 +4,10 @@ import io.stave.BatchResult;
 import io.stave.CheckpointOptions;
 import io.stave.CheckpointReport;
 import io.stave.Stave;
+import io.stave.engine.backup.Checkpoints;
 import io.stave.engine.changes.StoreChanges;
 import io.stave.engine.common.KeyBytes;
+import io.stave.engine.common.SteppedLoad;
 import io.stave.engine.drop.Purger;
 import io.stave.engine.image.ImageSaver;
 import io.stave.engine.io.StoreDirectory;
@@ -76,15 +78,9 @@ public final class StoreInternals {
                 components(store).storage.reads.fingerprint(new KeyBytes(key, 0, key.length)).high);
     }
 
-    /**
-     * Loads a quarter of the tables of an inline store whose keydir load is deferred; returns whether there were any.
-     */
+    /** Loads a quarter of the tables of an inline store, and returns whether its deferred load is still incomplete. */
     public static boolean loadNextTables(Stave store) {
-        try {
-            return keydirLoad(store).finishStripes(CompactKeydir.stripes() / 4);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return ((SteppedLoad) keydirLoad(store).background).advance(CompactKeydir.stripes() / 4);
     }
 
     /** Makes the check of skipped hints look at the store's clock. */
@@ -121,6 +117,14 @@ public final class StoreInternals {
                 .storage
                 .errorHandler
                 .reporting(() -> components(store).maintenance.checkpoints.take(step -> step.apply(target), options));
+    }
+
+    /** The checkpoints of the server: for an upload, or for a replica, which does not wait for earlier ones. */
+    public static CheckpointReport serverCheckpoint(Stave store, StoreDirectory target, boolean forUpload) {
+        Checkpoints checkpoints = components(store).maintenance.checkpoints;
+        return forUpload
+                ? checkpoints.takeForUpload(step -> step.apply(target))
+                : checkpoints.takeConcurrently(step -> step.apply(target), name -> true);
     }
 
     public static CompletableFuture<CheckpointReport> checkpointAsync(

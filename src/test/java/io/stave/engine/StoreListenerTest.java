@@ -1,5 +1,6 @@
 package io.stave.engine;
 
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -81,7 +82,7 @@ class StoreListenerTest {
     }
 
     private Stave open(StoreListener listener) {
-        return Engine.open(disk, OPTIONS.listener(listener), false);
+        return Engine.open(disk, OPTIONS.listener(listener), THREADED);
     }
 
     private static void put(Stave store, int from, int to) {
@@ -138,7 +139,7 @@ class StoreListenerTest {
     @Test
     void listenerIsNotifiedOfBackgroundMerges() {
         Options options = OPTIONS.mergePolicy(MergePolicy.automatic()).listener(new Recorder());
-        try (Stave store = Engine.open(disk, options, false)) {
+        try (Stave store = Engine.open(disk, options, THREADED)) {
             Background.await(() -> {
                 put(store, 0, 50);
                 return !received(MergeReport.class).isEmpty();
@@ -186,7 +187,7 @@ class StoreListenerTest {
         assertEquals(file, received(CorruptionException.class).get(0).file());
         received.clear();
         copyDiskForReopen();
-        try (ReadOnlyStave reader = ReadOnlyEngine.open(disk, OPTIONS.listener(new Recorder()), false)) {
+        try (ReadOnlyStave reader = ReadOnlyEngine.open(disk, OPTIONS.listener(new Recorder()), THREADED)) {
             for (int i = 0; i < 20; i++) {
                 byte[] key = Keys.value(i, 8);
                 try {

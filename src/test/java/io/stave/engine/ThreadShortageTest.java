@@ -1,5 +1,6 @@
 package io.stave.engine;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -57,7 +58,7 @@ class ThreadShortageTest {
                 directory, OPTIONS.durability(Durability.interval(Duration.ofMillis(1))), threads.settings)) {
             put(store, 0, 1000);
             assertTrue(unsealed(store) > 2, "full segments wait to be sealed");
-            try (Stave crashed = Engine.open(files.afterCrash(CrashState.syncedOnly()), OPTIONS, true)) {
+            try (Stave crashed = Engine.open(files.afterCrash(CrashState.syncedOnly()), OPTIONS, INLINE)) {
                 assertEquals(1000, crashed.stats().keys());
             }
             threads.limit(Integer.MAX_VALUE);

@@ -1,5 +1,6 @@
 package io.stave.metrics;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -112,12 +113,12 @@ class StaveMetricsTest {
     @Test
     void scrapeNeitherWaitsForTheKeydirNorFailsWithIt() throws IOException {
         SimulatedDirectory disk = new SimulatedDirectory();
-        try (Stave store = Engine.open(new SimulatedProcess(disk), OPTIONS, true)) {
+        try (Stave store = Engine.open(new SimulatedProcess(disk), OPTIONS, INLINE)) {
             work(store);
             StoreInternals.saveImage(store);
         }
         GateDirectory files = new GateDirectory(new SimulatedProcess(disk));
-        Stave store = Engine.open(files, OPTIONS, true);
+        Stave store = Engine.open(files, OPTIONS, INLINE);
         metrics(store, "orders").bindTo(registry);
         store.get(bytes("a"));
 

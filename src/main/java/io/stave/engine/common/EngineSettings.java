@@ -20,12 +20,11 @@ public record EngineSettings(
         IndexSettings index,
         int dropStepKeys,
         int largeBytes,
-        WarmUpSettings warmUp) {
+        WarmUpSettings warmUp,
+        Delays delays) {
 
     public static final EngineSettings DEFAULT =
             new EngineSettings(Scheduler.SHARED, 250_000, NanoClock.SYSTEM, IndexSettings.DEFAULT);
-    public static final EngineSettings INLINE =
-            new EngineSettings(Scheduler.INLINE, DEFAULT.imageKeys, NanoClock.SYSTEM, IndexSettings.EAGER);
 
     /** The conditions of a step of this size hold the writers' lock for under 1 ms. */
     public EngineSettings(Scheduler scheduler, long imageKeys, NanoClock clock, IndexSettings index) {
@@ -36,31 +35,32 @@ public record EngineSettings(
                 index,
                 2048,
                 Constants.MAX_VALUE_LENGTH,
-                scheduler.isInline() ? WarmUpSettings.OFF : WarmUpSettings.DEFAULT);
-    }
-
-    public static EngineSettings of(boolean inline) {
-        return inline ? INLINE : DEFAULT;
+                WarmUpSettings.DEFAULT,
+                Delays.DEFAULT);
     }
 
     public EngineSettings withImageKeys(long keys) {
-        return new EngineSettings(scheduler, keys, clock, index, dropStepKeys, largeBytes, warmUp);
+        return new EngineSettings(scheduler, keys, clock, index, dropStepKeys, largeBytes, warmUp, delays);
     }
 
     public EngineSettings withIndex(IndexSettings other) {
-        return new EngineSettings(scheduler, imageKeys, clock, other, dropStepKeys, largeBytes, warmUp);
+        return new EngineSettings(scheduler, imageKeys, clock, other, dropStepKeys, largeBytes, warmUp, delays);
     }
 
     public EngineSettings withDropStepKeys(int keys) {
-        return new EngineSettings(scheduler, imageKeys, clock, index, keys, largeBytes, warmUp);
+        return new EngineSettings(scheduler, imageKeys, clock, index, keys, largeBytes, warmUp, delays);
     }
 
     public EngineSettings withLargeBytes(int bytes) {
-        return new EngineSettings(scheduler, imageKeys, clock, index, dropStepKeys, bytes, warmUp);
+        return new EngineSettings(scheduler, imageKeys, clock, index, dropStepKeys, bytes, warmUp, delays);
     }
 
     public EngineSettings withWarmUp(WarmUpSettings other) {
-        return new EngineSettings(scheduler, imageKeys, clock, index, dropStepKeys, largeBytes, other);
+        return new EngineSettings(scheduler, imageKeys, clock, index, dropStepKeys, largeBytes, other, delays);
+    }
+
+    public EngineSettings withDelays(Delays other) {
+        return new EngineSettings(scheduler, imageKeys, clock, index, dropStepKeys, largeBytes, warmUp, other);
     }
 
     /** Turns off what the options do not allow. */
@@ -68,13 +68,8 @@ public record EngineSettings(
         return options.warmUp() ? this : withWarmUp(WarmUpSettings.OFF);
     }
 
-    /** Whether the store leaves out work that depends on timing, such as automatic merges. Tests trigger that work. */
-    public boolean inline() {
-        return scheduler.isInline();
-    }
-
     /** Creates a worker whose {@code duty} returns the delay in nanoseconds until its next run. */
     public Worker worker(String name, BackgroundErrorHandler errorHandler, LongSupplier duty) {
-        return new Worker(name, errorHandler, scheduler, duty);
+        return scheduler.worker(name, errorHandler, duty);
     }
 }

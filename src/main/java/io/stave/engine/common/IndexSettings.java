@@ -34,9 +34,6 @@ public record IndexSettings(
 
     public static final IndexSettings DEFAULT = new IndexSettings(IndexMemory.OF_PROCESS, 64, Platform::nanoTime);
 
-    /** For tests that must not depend on timing. */
-    public static final IndexSettings EAGER = new IndexSettings(IndexMemory.OF_PROCESS, 8, () -> 0);
-
     public IndexSettings(IndexMemory memory, int leafKeys, LongSupplier clock) {
         this(memory, leafKeys, clock, FILL_MISSES, VIEW_SEEKS, DEAD_ENTRIES, true);
     }

@@ -2,6 +2,7 @@ package io.stave.engine.common;
 
 import io.stave.engine.lock.Mutex;
 import io.stave.engine.lock.Platform;
+import java.nio.file.Path;
 import java.security.PrivilegedAction;
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
@@ -9,6 +10,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,16 +20,12 @@ import org.jspecify.annotations.Nullable;
  * coarse: one thread runs all clients that are due. If some are still waiting at the next tick of the timer, it starts
  * more threads for them, and doubles their number with each further tick. The timer thread itself runs clients only if
  * no other thread can be created.
+ *
+ * <p>Tests extend it to choose when background work runs.
  */
-public final class Scheduler {
+public class Scheduler {
 
     public static final Scheduler SHARED = new Scheduler(Scheduler::newThread);
-
-    /**
-     * Has no threads and no timer, for tests that step through the work of a store. Tasks run at once on the calling
-     * thread, and a duty runs only when it is woken.
-     */
-    public static final Scheduler INLINE = new Scheduler(SHARED.factory);
 
     static final long NEVER = Long.MAX_VALUE;
 
@@ -74,8 +72,21 @@ public final class Scheduler {
         return thread;
     }
 
-    public boolean isInline() {
-        return this == INLINE;
+    /** Creates a worker whose {@code duty} returns the delay in nanoseconds until its next run. */
+    Worker worker(String name, BackgroundErrorHandler errorHandler, LongSupplier duty) {
+        Worker worker = new Worker(name, errorHandler, this, duty);
+        register(worker);
+        return worker;
+    }
+
+    /** Creates the load of a store's keydir, which is not started yet. */
+    public BackgroundLoad load(Path store) {
+        return new BackgroundLoad(store, this);
+    }
+
+    /** The number of threads that one job can keep busy. */
+    public int parallelism() {
+        return Platform.processors();
     }
 
     /**
@@ -101,11 +112,7 @@ public final class Scheduler {
     /** Like {@link #start}, but returns false if there is no thread for the task. */
     public boolean tryRun(String name, Runnable task) {
         try {
-            if (isInline()) {
-                task.run();
-            } else {
-                var unused = start(name, task);
-            }
+            var unused = start(name, task);
             return true;
         } catch (OutOfMemoryError | InternalError e) {
             return false;
@@ -121,7 +128,6 @@ public final class Scheduler {
     }
 
     void execute(Runnable task) {
-        assert !isInline();
         Platform.execute(pooled, task);
     }
 

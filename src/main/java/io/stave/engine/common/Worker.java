@@ -1,7 +1,6 @@
 package io.stave.engine.common;
 
 import io.stave.engine.lock.Interrupts;
-import io.stave.engine.lock.LockOrder;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import io.stave.engine.lock.Platform;
@@ -19,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Waking it, and its loop between two tasks, work on a full heap (I22).
  */
-public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
+public class Worker implements Executor, AutoCloseable, Scheduler.Client {
 
     /** Returned by a duty that does not need to run again until the next {@link #wake}. */
     public static final long UNTIL_WOKEN = Scheduler.NEVER;
@@ -85,9 +84,6 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
         this.errorHandler = errorHandler;
         this.scheduler = scheduler;
         this.duty = duty;
-        if (!scheduler.isInline()) {
-            scheduler.register(this);
-        }
     }
 
     /**
@@ -127,21 +123,11 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
 
     /** Like {@link #execute}, and returns whether the worker has a thread. The task is queued either way. */
     public boolean submit(Runnable task) {
-        if (scheduler.isInline()) {
-            runInline(task);
-            return true;
-        }
         return wake(Task.of(task));
     }
 
     /** Schedules the duty to run soon, and returns whether the worker has a thread. */
     public boolean wake() {
-        if (scheduler.isInline()) {
-            runInline(() -> {
-                while (duty.getAsLong() == 0) {}
-            });
-            return true;
-        }
         return wake(null);
     }
 
@@ -163,16 +149,6 @@ public final class Worker implements Executor, AutoCloseable, Scheduler.Client {
         }
         Platform.unpark(thread);
         return running;
-    }
-
-    /** The caller's locks do not count, since only tests run a worker on the calling thread. */
-    private static void runInline(Runnable work) {
-        int[] held = LockOrder.suspend();
-        try {
-            work.run();
-        } finally {
-            LockOrder.resume(held);
-        }
     }
 
     private boolean tryStart() {

@@ -1,11 +1,12 @@
 package io.stave.engine.disk;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.stave.engine.lock.Mutex;
-import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
 
 /**
  * How long the last deletions of segments took. A file system that discards blocks as it frees them may block all reads
@@ -41,23 +42,33 @@ public final class DeletionTimes {
         }
     }
 
+    /** The last samples, oldest first. */
+    private record Samples(List<Sample> list) {
+        static final Samples NONE = new Samples(Collections.nCopies(SAMPLES, new Sample(1, 0, 0)));
+
+        Samples with(Sample latest) {
+            return new Samples(
+                    Stream.concat(list.stream().skip(1), Stream.of(latest)).toList());
+        }
+
+        long fixedNanos() {
+            return (long) median(Sample::fixedNanos);
+        }
+
+        double nanosPerByte() {
+            return median(sample -> (double) sample.variableNanos() / sample.bytes());
+        }
+
+        double median(ToDoubleFunction<Sample> property) {
+            return list.stream().mapToDouble(property).sorted().toArray()[SAMPLES / 2];
+        }
+    }
+
+    /** The samples, and what follows from them. */
+    private record State(Samples samples, long slowestNanos, long maxLength) {}
+
     private final LongSupplier usualLength;
-    private final Mutex lock = new Mutex();
-
-    @GuardedBy("lock")
-    private final Sample[] samples = new Sample[SAMPLES];
-
-    @GuardedBy("lock")
-    private long fixedNanos;
-
-    @GuardedBy("lock")
-    private double nanosPerByte;
-
-    @GuardedBy("lock")
-    private int next;
-
-    private volatile long slowestNanos;
-    private volatile long maxLength = Long.MAX_VALUE;
+    private final AtomicReference<State> state = new AtomicReference<>(new State(Samples.NONE, 0, Long.MAX_VALUE));
 
     /** {@code usualLength} returns the length that segments have where deletions are fast. */
     DeletionTimes(LongSupplier usualLength) {
@@ -74,66 +85,46 @@ public final class DeletionTimes {
      * faster. Without a hint, its length is 0.
      */
     public boolean add(long bytes, long tookNanos, long hintBytes, long hintNanos) {
-        lock.lock();
-        try {
-            if (counts(bytes)) {
-                long fixed = fixedNanos; // unless the two files tell the costs apart
-                if (hintBytes > 0 && Math.abs(bytes - hintBytes) >= bytes / 4) {
-                    double slope = Math.max(0, (double) (tookNanos - hintNanos) / (bytes - hintBytes));
-                    fixed = Math.max(0, tookNanos - (long) (slope * bytes));
-                }
-                samples[next] = new Sample(bytes, tookNanos, Math.min(fixed, tookNanos));
-                next = (next + 1) % SAMPLES;
-                evaluate();
+        if (counts(bytes)) {
+            long fixed = state.get().samples.fixedNanos(); // unless the two files tell the costs apart
+            if (hintBytes > 0 && Math.abs(bytes - hintBytes) >= bytes / 4) {
+                double slope = Math.max(0, (double) (tookNanos - hintNanos) / (bytes - hintBytes));
+                fixed = Math.max(0, tookNanos - (long) (slope * bytes));
             }
-            return maxLength != Long.MAX_VALUE;
-        } finally {
-            lock.unlock();
+            Sample sample = new Sample(bytes, tookNanos, Math.min(fixed, tookNanos));
+            state.updateAndGet(before -> evaluate(before.samples.with(sample)));
         }
+        return maxLength() != Long.MAX_VALUE;
     }
 
-    @GuardedBy("lock")
-    private void evaluate() {
-        slowestNanos = (long) sorted(Sample::nanos)[SAMPLES - 1];
-        fixedNanos = (long) sorted(Sample::fixedNanos)[SAMPLES / 2];
-        nanosPerByte = sorted(sample -> (double) sample.variableNanos() / sample.bytes())[SAMPLES / 2];
+    private State evaluate(Samples samples) {
+        double nanosPerByte = samples.nanosPerByte();
         // Below the fixed cost, a shorter segment saves little of one deletion, and there are more of them.
-        long target = Math.max(TARGET_NANOS, fixedNanos);
-        boolean measurable = sorted(Sample::variableNanos)[SAMPLES / 2] >= target / 2.0;
+        long target = Math.max(TARGET_NANOS, samples.fixedNanos());
+        boolean measurable = samples.median(Sample::variableNanos) >= target / 2.0;
         boolean stalls = nanosPerByte * usualLength.getAsLong() >= MIN_GAIN * target;
-        maxLength = measurable && stalls && nanosPerByte >= SLOW_NANOS_PER_BYTE
-                ? Math.max(2 * MIN_BYTES, (long) (target / nanosPerByte))
-                : Long.MAX_VALUE;
-    }
-
-    @GuardedBy("lock")
-    private double[] sorted(ToDoubleFunction<Sample> property) {
-        double[] values = new double[SAMPLES];
-        for (int i = 0; i < SAMPLES; i++) {
-            values[i] = samples[i] == null ? 0 : property.applyAsDouble(samples[i]);
-        }
-        Arrays.sort(values);
-        return values;
+        return new State(
+                samples,
+                samples.list.stream().mapToLong(Sample::nanos).max().orElseThrow(),
+                measurable && stalls && nanosPerByte >= SLOW_NANOS_PER_BYTE
+                        ? Math.max(2 * MIN_BYTES, (long) (target / nanosPerByte))
+                        : Long.MAX_VALUE);
     }
 
     /** The two costs, for the log. */
     public String describe() {
-        lock.lock();
-        try {
-            return "about " + Math.round(nanosPerByte * (256 << 20) / 1e6) + " ms per 256 MiB and "
-                    + Math.round(fixedNanos / 1e6) + " ms per file";
-        } finally {
-            lock.unlock();
-        }
+        Samples samples = state.get().samples;
+        return "about " + Math.round(samples.nanosPerByte() * (256 << 20) / 1e6) + " ms per 256 MiB and "
+                + Math.round(samples.fixedNanos() / 1e6) + " ms per file";
     }
 
     /** The slowest of the last deletions, or 0. */
     public long slowestNanos() {
-        return slowestNanos;
+        return state.get().slowestNanos;
     }
 
     /** The length of a file that is deleted quickly enough; {@link Long#MAX_VALUE} unless deletions are slow. */
     long maxLength() {
-        return maxLength;
+        return state.get().maxLength;
     }
 }

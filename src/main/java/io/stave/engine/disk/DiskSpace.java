@@ -348,14 +348,7 @@ public final class DiskSpace {
 
     /** Throws if there is no space for {@code bytes} of a blob. Thread-safe. */
     public void checkFile(long bytes) throws IOException {
-        DiskShares shares = shares();
-        long all = freeFor(bytes, shares);
-        // Blob references are tiny, so the log may not check free space for a long time.
-        report(shares, all);
-        long forFiles = all - shares.floorForPuts();
-        if (bytes > forFiles) {
-            throw refuse(bytes, bytes, forFiles, false);
-        }
+        checkBlob(0, bytes, 0);
     }
 
     /**
@@ -363,12 +356,17 @@ public final class DiskSpace {
      * fail other puts with all the space that it holds until it is refused.
      */
     public void checkStream(long written, long chunk) throws IOException {
+        checkBlob(written, chunk, MAX_LEFT_BY_STREAMS);
+    }
+
+    private void checkBlob(long written, long bytes, long maxLeft) throws IOException {
         DiskShares shares = shares();
-        long all = freeFor(chunk, shares);
+        long all = freeFor(bytes, shares);
+        // Blob references are tiny, so the log may not check free space for a long time.
         report(shares, all);
-        long forStreams = all - shares.floorForPuts() - Math.min(shares.deletes(), MAX_LEFT_BY_STREAMS);
-        if (chunk > forStreams) {
-            throw refuse(written + chunk, written + chunk, written + forStreams, false);
+        long usable = all - shares.floorForPuts() - Math.min(shares.deletes(), maxLeft);
+        if (bytes > usable) {
+            throw refuse(written + bytes, written + bytes, written + usable, false);
         }
     }
 

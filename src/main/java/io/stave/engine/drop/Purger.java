@@ -85,7 +85,7 @@ public final class Purger implements DropAdmission, UnfinishedDrops {
         if (now != seen) {
             limit.changed(seen, now);
             seen = now;
-            if (!now.isEmpty() && !store.settings.inline()) {
+            if (!now.isEmpty()) {
                 worker.wake();
             }
         }

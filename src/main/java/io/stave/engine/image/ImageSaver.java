@@ -35,14 +35,13 @@ import org.jspecify.annotations.Nullable;
  * <p>A checkpoint cannot use a table that was copied after its point in time. So a batch is published only once the
  * checkpoints that were unfinished when it was written have ended. Later ones do not delay it.
  *
- * <p>Thread-safe. An inline store saves only on request.
+ * <p>Thread-safe.
  */
 public final class ImageSaver {
 
     /** A store that is written slowly but never idle spends 1/N of the time on tables that are behind. */
     private static final int SPARE_TIME_DIVISOR = 200;
 
-    private static final long CLOSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** Holds back the tables that are copied from now on. */
@@ -324,8 +323,8 @@ public final class ImageSaver {
 
     /** Spends a moment of a clean close on the tables that are behind. */
     public void saveBeforeClose() {
-        closeDeadline = Platform.nanoTime() + CLOSE_NANOS;
-        boolean more = !store.settings.inline() && load.isComplete();
+        closeDeadline = Platform.nanoTime() + store.settings.delays().closeNanos();
+        boolean more = load.isComplete();
         while (more && !isPastCloseDeadline()) {
             more = saveDue(true);
         }

@@ -2,6 +2,7 @@ package io.stave.engine.log;
 
 import io.stave.StaveException;
 import io.stave.StoreFullException;
+import io.stave.StoreIOException;
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.Counters;
 import io.stave.engine.common.EventDispatcher;
@@ -12,6 +13,7 @@ import io.stave.engine.disk.SegmentSizing;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.io.FileErrors;
 import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.lock.Leadership;
@@ -152,7 +154,7 @@ public final class ActiveLog implements AutoCloseable {
     private static long bytesToCopy(GroupRecords group) {
         long bytes = 0;
         for (int i = group.nextKey(0); i < group.count(); i = group.nextKey(i + 1)) {
-            bytes += group.isTombstone(i) ? 0 : group.length(i);
+            bytes += group.isPut(i) ? group.length(i) : 0;
         }
         return group.count() > 1 ? bytes : 0;
     }
@@ -331,8 +333,11 @@ public final class ActiveLog implements AutoCloseable {
             try {
                 appender.undo(bytes);
             } catch (IOException e) {
-                failure.addSuppressed(e);
-                return errorHandler.stop(failure);
+                // Not the append's failure, whose message says that the write was undone.
+                StoreIOException fatal = new StoreIOException(
+                        "cannot undo a failed append to " + directory.path() + ": " + FileErrors.describe(e), e);
+                fatal.addSuppressed(failure);
+                return errorHandler.stop(fatal);
             }
         }
         return failure;

@@ -9,7 +9,6 @@ import io.stave.engine.io.Mapping;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.Key;
 import io.stave.engine.keydir.KeySlice;
-import io.stave.engine.keydir.Location;
 import io.stave.engine.segments.Overlay;
 import io.stave.internal.Bounds;
 import java.io.UncheckedIOException;
@@ -53,14 +52,8 @@ public final class GroupRecords {
     /** No record. */
     static final int NONE = -1;
 
-    /** Marks a tombstone in {@link #flags}. */
-    private static final byte TOMBSTONE = -1;
-
-    /** Marks the tombstone of a key that a drop or its expiry has made absent before. */
-    private static final byte PURGE = -2;
-
-    /** Marks a record that begins or ends a drop. It has no key, and is not indexed. */
-    private static final byte DROP = -3;
+    /** In {@link #flags}, marks the tombstone of a key that a drop or its expiry has made absent before. */
+    private static final byte PURGE = -1;
 
     /** A drop that record {@code index} begins. */
     public record Dropped(int index, Bounds range) {}
@@ -94,9 +87,10 @@ public final class GroupRecords {
     private boolean dropRecords;
     private final ArrayList<Dropped> dropped = new ArrayList<>(0);
 
-    // Per record: its position in the buffer, its length, and its keydir flags and fingerprint.
+    // Per record: its position in the buffer, its length, its kind, and its keydir flags and fingerprint.
     private int[] at;
     private int[] length;
+    private RecordKind[] kinds;
     private byte[] flags;
     private long[] high;
     private int[] low;
@@ -129,6 +123,7 @@ public final class GroupRecords {
         records = buffer.duplicate().order(ByteOrder.LITTLE_ENDIAN);
         at = new int[capacity];
         length = new int[capacity];
+        kinds = new RecordKind[capacity];
         flags = new byte[capacity];
         high = new long[capacity];
         low = new int[capacity];
@@ -205,6 +200,7 @@ public final class GroupRecords {
     private void growIndex(int capacity) {
         int[] longerAt = Arrays.copyOf(at, capacity);
         int[] longerLength = Arrays.copyOf(length, capacity);
+        RecordKind[] longerKinds = Arrays.copyOf(kinds, capacity);
         byte[] longerFlags = Arrays.copyOf(flags, capacity);
         long[] longerHigh = Arrays.copyOf(high, capacity);
         int[] longerLow = Arrays.copyOf(low, capacity);
@@ -213,6 +209,7 @@ public final class GroupRecords {
         // Assign only after every allocation has succeeded.
         at = longerAt;
         length = longerLength;
+        kinds = longerKinds;
         flags = longerFlags;
         high = longerHigh;
         low = longerLow;
@@ -284,14 +281,6 @@ public final class GroupRecords {
      * @param continues whether the next record belongs to the same batch
      */
     public void add(NewRecord record, long sequence, boolean continues) {
-        byte mark =
-                switch (record.kind) {
-                    case PUT, BLOB -> (byte) record.locationFlags();
-                    case TOMBSTONE -> record.purges ? PURGE : TOMBSTONE;
-                    case DROP, DROP_END -> DROP;
-                    case SYNC_MARKER, LINK, DICTIONARY, INVALID ->
-                        throw new IllegalArgumentException(record.kind.name());
-                };
         int recordFlags = record.flags() | (continues ? RecordFormat.CONTINUES : 0);
         RecordFormat.putHeader(
                 records, end, record.kind, recordFlags, sequence, record.key.length(), record.valueLength);
@@ -308,10 +297,10 @@ public final class GroupRecords {
         if (record.dropped != null) {
             dropped.add(new Dropped(count, record.dropped));
         }
-        boolean drop = mark == DROP;
         at[count] = end;
         length[count] = record.recordLength();
-        flags[count] = mark;
+        kinds[count] = record.kind;
+        flags[count] = record.purges ? PURGE : (byte) record.locationFlags();
         high[count] = record.high;
         low[count] = record.low;
         index(count++);
@@ -319,7 +308,7 @@ public final class GroupRecords {
         puts += record.isPut() ? 1 : 0;
         containsBatch |= continues;
         blob |= record.kind == RecordKind.BLOB;
-        dropRecords |= drop;
+        dropRecords |= isDrop(count - 1);
         hintBytes += record.hintBytes();
         dropBytes += record.dropped == null ? 0 : record.recordLength();
         lastSequence = sequence;
@@ -407,7 +396,7 @@ public final class GroupRecords {
             if (i == NONE) {
                 return Overlay.Result.UNKNOWN;
             }
-            if (isTombstone(i)) {
+            if (!isPut(i)) {
                 return Overlay.Result.ABSENT;
             }
             into.segment = segment;
@@ -506,18 +495,18 @@ public final class GroupRecords {
         return low[i];
     }
 
-    public boolean isTombstone(int i) {
-        return flags[i] == TOMBSTONE || flags[i] == PURGE;
+    public boolean isPut(int i) {
+        return kinds[i].isPut();
     }
 
     /** Whether record {@code i} begins or ends a drop, and so belongs to no key. */
     private boolean isDrop(int i) {
-        return flags[i] == DROP;
+        return kinds[i].scope() == RecordKind.Scope.RANGE;
     }
 
     /** Whether record {@code i} changes a key for readers. The tombstones that finish a drop do not. */
     public boolean changesKey(int i) {
-        return flags[i] >= TOMBSTONE;
+        return !isDrop(i) && flags[i] != PURGE;
     }
 
     /** Whether any record begins or ends a drop. */
@@ -564,7 +553,7 @@ public final class GroupRecords {
 
     /** Returns a record without its value. The key is a copy. */
     public KeyChange change(int i) {
-        return new KeyChange(copyKey(i), isTombstone(i), expiry(i), sequence(i));
+        return new KeyChange(copyKey(i), !isPut(i), expiry(i), sequence(i));
     }
 
     /** Whether record {@code i} has this key, and not just its fingerprint. */
@@ -574,7 +563,7 @@ public final class GroupRecords {
     }
 
     public boolean isBlob(int i) {
-        return flags[i] >= 0 && (flags[i] & Location.BLOB) != 0;
+        return kinds[i] == RecordKind.BLOB;
     }
 
     /** Returns a copy of the value of put {@code i}. */

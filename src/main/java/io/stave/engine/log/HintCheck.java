@@ -9,16 +9,12 @@ import io.stave.engine.storage.Storage;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Verifies the hint files that an open did not read because the keydir image covers them, and has bad ones rebuilt.
  * Until then, scans and merges that meet a bad one read its segment instead. Thread-safe.
  */
 public final class HintCheck implements AutoCloseable {
-
-    /** Leaves the disk and the processors to an application that has just started. */
-    private static final long DELAY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /** The pause after a hint, as a multiple of the time that it took. */
     private static final int PAUSE_FACTOR = 4;
@@ -34,7 +30,7 @@ public final class HintCheck implements AutoCloseable {
         this.store = store;
         this.hash = store.hash;
         this.sealer = sealer;
-        this.due = now() + (store.settings.inline() ? 0 : DELAY_NANOS);
+        this.due = now() + store.settings.delays().hintCheckNanos();
         this.worker = store.worker("stave-keydir", this::verifyNext);
     }
 

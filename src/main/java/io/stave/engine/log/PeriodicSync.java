@@ -6,7 +6,6 @@ import io.stave.engine.common.Worker;
 import io.stave.engine.io.SyncInterval;
 import io.stave.engine.lock.Platform;
 import io.stave.engine.storage.Storage;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -25,9 +24,6 @@ public final class PeriodicSync {
 
     private static final long NONE = Long.MAX_VALUE;
 
-    /** The interval between checks. Writers are idle if nothing was written between two checks. */
-    private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
-
     /**
      * After this many checks (5 seconds), the log is synced even if writers never pause. Otherwise readers would see
      * OS-mode writes only one segment at a time.
@@ -43,8 +39,8 @@ public final class PeriodicSync {
     private final Runnable appendSyncMarker;
     private final ChangeSignal changeSignal;
 
-    /** Whether idle detection is enabled. */
-    private volatile boolean checksIdle;
+    /** The interval between checks. Writers are idle if nothing was written between two checks. */
+    private final long checkNanos;
 
     private final Worker worker;
 
@@ -62,16 +58,15 @@ public final class PeriodicSync {
     private volatile boolean writeBackDue;
 
     // Worker only.
-    private long nextCheck;
+    long nextCheck;
     int checks;
 
     /** Creates the syncer. {@code appendSyncMarker} makes the write leader append a marker. */
     public PeriodicSync(ActiveLog log, Runnable appendSyncMarker, ChangeSignal changeSignal, Storage store) {
-
         this.log = log;
         this.appendSyncMarker = appendSyncMarker;
         this.changeSignal = changeSignal;
-        this.checksIdle = !store.settings.inline();
+        this.checkNanos = store.settings.delays().idleNanos();
         this.worker = store.worker("stave-force", this::workWhenDue);
     }
 
@@ -97,14 +92,14 @@ public final class PeriodicSync {
             writeBackDue = true;
             worker.wake();
         }
-        if (((state.get() != WRITTEN && state.getAndSet(WRITTEN) == MARKED) || wakeFailed) && checksIdle) {
+        if ((state.get() != WRITTEN && state.getAndSet(WRITTEN) == MARKED) || wakeFailed) {
             wakeFailed = !worker.wake();
         }
     }
 
     private long workWhenDue() {
         long wait = forceWhenDue();
-        if (wait > 0 && checksIdle) {
+        if (wait > 0) {
             wait = Math.min(wait, markWhenIdle());
         }
         if (wait == 0) {
@@ -141,16 +136,16 @@ public final class PeriodicSync {
         }
         long now = Platform.nanoTime();
         if (checks == 0) {
-            nextCheck = now + CHECK_NANOS;
+            nextCheck = now + checkNanos;
             checks = 1;
         }
         if (now < nextCheck) {
             return nextCheck - now;
         }
         if (checks < MAX_CHECKS && state.compareAndSet(WRITTEN, IDLE)) {
-            nextCheck = now + CHECK_NANOS;
+            nextCheck = now + checkNanos;
             checks++;
-            return CHECK_NANOS;
+            return checkNanos;
         }
         checks = 0;
         if (state.get() == IDLE) {
@@ -159,11 +154,6 @@ public final class PeriodicSync {
             log.force(); // the next group carries the marker; waiting for it here could overrun an interval
         }
         return 0;
-    }
-
-    /** Disables idle detection, for tests that count fsyncs. */
-    public void neverIdle() {
-        checksIdle = false;
     }
 
     /** Fsyncs the log and appends a sync marker. */

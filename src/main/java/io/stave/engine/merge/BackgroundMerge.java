@@ -66,7 +66,6 @@ public final class BackgroundMerge {
     private final LongSupplier sweeper;
     private final BackgroundErrorHandler errorHandler;
     private final Worker worker;
-    private final boolean inline;
     private final StoreLog logger;
 
     private final Map<Long, TemporaryExclusion> exclusions = new HashMap<>();
@@ -117,7 +116,6 @@ public final class BackgroundMerge {
     /**
      * Creates an instance that does nothing until {@link #start} or {@link #wake}.
      *
-     * @param store the shared components; if they run inline, only tests call {@link #work}
      * @param sweeper run before planning; returns the delay in nanoseconds until its next run
      */
     public BackgroundMerge(
@@ -134,7 +132,6 @@ public final class BackgroundMerge {
         this.wallClock = store.options.clock();
         this.sweeper = sweeper;
         this.errorHandler = store.errorHandler;
-        this.inline = store.settings.inline();
         this.logger = store.logger;
         this.worker = store.worker("stave-merge", this::work);
         this.wakeAfter = store.sizing.now() / WAKES_PER_SEGMENT;
@@ -192,9 +189,6 @@ public final class BackgroundMerge {
 
     /** Schedules a sweep for expired values, even under the manual policy. Thread-safe. */
     public void wakeToSweep() {
-        if (inline) {
-            return;
-        }
         // On a busy machine, writers can get far ahead before the worker runs.
         controller.expectProgress(merging);
         if (!worker.wake()) {
@@ -206,7 +200,7 @@ public final class BackgroundMerge {
     }
 
     /** The number of rounds that have freed space so far. */
-    public long gainfulRounds() {
+    long gainfulRounds() {
         return gainfulRounds.get();
     }
 
@@ -215,15 +209,11 @@ public final class BackgroundMerge {
      * false if none did: there is no garbage, merging fails, or the policy is manual. The caller must hold no lock and
      * must not be the write leader.
      */
-    public boolean awaitRoom(long before) {
-        if (runsByItself() && !worker.isCurrentThread()) {
+    boolean awaitRoom(long before) {
+        if (policy.isAutomatic() && !worker.isCurrentThread()) {
             workUntil(() -> gainfulRounds.get() != before);
         }
         return gainfulRounds.get() != before;
-    }
-
-    public boolean runsByItself() {
-        return policy.isAutomatic() && !inline;
     }
 
     /** Has the worker run passes until it is done or has nothing to do at once, and waits for that. */
@@ -256,7 +246,7 @@ public final class BackgroundMerge {
             delay = sweepAndMerge();
             return delay;
         } finally {
-            controller.expectProgress(merging && delay == 0 && !inline);
+            controller.expectProgress(merging && delay == 0);
         }
     }
 
@@ -416,7 +406,7 @@ public final class BackgroundMerge {
 
     /** Whether the policy lets a merge start by itself now. Thread-safe. */
     public boolean mayRun() throws IOException {
-        return runsByItself() && isAllowed();
+        return policy.isAutomatic() && isAllowed();
     }
 
     /** Whether merges may run: their window is open, or disk space is low. Thread-safe. */

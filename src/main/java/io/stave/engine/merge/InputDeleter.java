@@ -24,9 +24,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 public final class InputDeleter {
 
-    /** A pause lasts this many times as long as the deletion before it. */
-    private static final int PAUSE_FACTOR = 4;
-
     private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Storage store;
@@ -58,7 +55,7 @@ public final class InputDeleter {
 
     /** Takes over inputs that new reads no longer reach. If {@code urgent}, they and earlier ones get no pauses. */
     void retire(List<Segment> inputs, boolean urgent) {
-        boolean paced = !urgent && !store.space.tight() && !store.settings.inline();
+        boolean paced = !urgent && !store.space.tight();
         lastRound = paced ? inputs.size() : 0;
         if (!paced && !queue.isEmpty()) {
             worker.wake();
@@ -92,7 +89,7 @@ public final class InputDeleter {
         }
         deleteCounted(input);
         long now = clock.nanos();
-        pauseUntil = now + Math.min(MAX_PAUSE_NANOS, PAUSE_FACTOR * (now - started));
+        pauseUntil = now + Math.min(MAX_PAUSE_NANOS, store.settings.delays().deletionPauseFactor() * (now - started));
         return 0;
     }
 

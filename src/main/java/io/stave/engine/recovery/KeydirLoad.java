@@ -3,6 +3,7 @@ package io.stave.engine.recovery;
 import io.stave.RecoveryProgress;
 import io.stave.RecoveryReport;
 import io.stave.StoreClosedException;
+import io.stave.engine.common.BackgroundLoad;
 import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.ProgressMeter;
 import io.stave.engine.format.image.KeydirImage;
@@ -17,7 +18,6 @@ import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.keydir.KeydirFactory;
 import io.stave.engine.keydir.KeydirFiller;
-import io.stave.engine.lock.Platform;
 import io.stave.engine.read.ColdFileReader;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.segments.SegmentVerifier;
@@ -51,7 +51,7 @@ public final class KeydirLoad {
     public record Settings(KeydirFactory<?> factory, Consumer<Runnable> retire, EngineSettings engine) {
 
         int threads() {
-            return engine.inline() ? 1 : Platform.processors();
+            return engine.scheduler().parallelism();
         }
     }
 
@@ -75,7 +75,7 @@ public final class KeydirLoad {
     private final KeydirFiller<?> filler;
     private final RecordLoader records;
     private final SegmentLoader loader;
-    private final BackgroundLoad background;
+    public final BackgroundLoad background;
 
     // Set by the opening thread.
     private @Nullable StripeLoader stripes;
@@ -101,7 +101,7 @@ public final class KeydirLoad {
         this.hash = hash;
         this.settings = settings;
         this.filler = settings.factory.filler();
-        this.background = new BackgroundLoad(directory.path(), settings.engine.scheduler());
+        this.background = settings.engine.scheduler().load(directory.path());
         this.records = new RecordLoader(hash, filler, background::checkCancelled);
         this.loader = new SegmentLoader(directory, files, image, hash, records, settings);
     }
@@ -264,30 +264,18 @@ public final class KeydirLoad {
             background.skip();
             return;
         }
+        StripeLoader loading = Objects.requireNonNull(stripes);
         background.start(
                 () -> {
-                    if (!imageIsCold && settings.threads() <= FEW_PROCESSORS && !settings.engine.inline()) {
+                    if (!imageIsCold && settings.threads() <= FEW_PROCESSORS) {
                         background.pause(keydir().count() < LONG_COPY_KEYS ? WARM_UP_NANOS : LONG_WARM_UP_NANOS);
                     }
-                    finishStripes(CompactKeydir.stripes());
+                    loading.finish(loading.unfinished());
                     finish();
                     observer.filled();
                 },
                 observer::completed,
                 observer::failed);
-    }
-
-    /**
-     * Loads up to {@code max} deferred stripes on the calling thread, and returns whether there were any. Tests use it
-     * to step through the load of an inline store.
-     */
-    public boolean finishStripes(int max) throws IOException {
-        if (stripes == null) {
-            return false;
-        }
-        List<Integer> unfinished = stripes.unfinished();
-        stripes.finish(unfinished.subList(0, Math.min(max, unfinished.size())));
-        return !unfinished.isEmpty();
     }
 
     /** Whether the load has neither completed nor failed. */

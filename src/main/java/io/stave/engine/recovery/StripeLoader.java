@@ -1,5 +1,6 @@
 package io.stave.engine.recovery;
 
+import io.stave.engine.common.BackgroundLoad;
 import io.stave.engine.common.Parallel;
 import io.stave.engine.format.image.KeydirImage;
 import io.stave.engine.format.manifest.ListedSegment;
@@ -174,12 +175,8 @@ final class StripeLoader {
 
     /** Called on any thread by a lookup that met a damaged table, possibly under the write queue's lock. */
     private void awaitFinished(int stripe) {
-        if (settings.engine().inline()) {
-            background.runStep(() -> finish(List.of(stripe)));
-        } else {
-            background.hurry();
-            background.awaitUntil(filler.stripe(stripe)::isFinished);
-        }
+        background.hurry();
+        background.awaitUntil(filler.stripe(stripe)::isFinished);
     }
 
     long lag(int stripe) {

@@ -49,7 +49,7 @@ public record BatchWrites(
         return WriteRequest.check(conditions);
     }
 
-    void addTo(WriteRequest request) {
+    void addTo(RequestContent request) {
         source.forEach(new Batch.Visitor() {
             private boolean silent;
 

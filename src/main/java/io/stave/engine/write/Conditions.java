@@ -143,7 +143,7 @@ final class Conditions {
     private Decision evaluatePending(Write write, WriteGroup group) {
         GroupRecords records = group.records;
         int i = records.find(write.high, write.low);
-        boolean put = !records.isTombstone(i);
+        boolean put = records.isPut(i);
         boolean expired = put && expired(records.expiry(i));
         if (write.condition == Write.Condition.PRESENT && put) {
             return new Decision(true, expired, false, group);

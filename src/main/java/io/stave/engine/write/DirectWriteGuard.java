@@ -90,7 +90,7 @@ public final class DirectWriteGuard {
     }
 
     private List<Hit> addHits(WriteRequest request, List<Hit> hits) {
-        request.forEachKey((key, put) -> {
+        request.content.forEachKey((key, put) -> {
             Long version = versionRead.apply(key);
             if (version != null) {
                 ByteBuffer copy = ByteBuffer.allocate(key.remaining()).put(key.duplicate());

@@ -35,12 +35,12 @@ final class FreedSpace {
         this.request = request;
         this.store = store;
         this.groups = groups;
-        this.deletesUnknown = !request.dropped().isEmpty();
+        this.deletesUnknown = !request.content.dropped().isEmpty();
     }
 
     static FreedSpace of(WriteRequest request, Storage store, GroupQueue groups) {
         FreedSpace freed = new FreedSpace(request, store, groups);
-        request.addKeysTo(freed);
+        request.content.addKeysTo(freed);
         return freed;
     }
 
@@ -49,7 +49,7 @@ final class FreedSpace {
      * Merges can then reclaim at least what it writes. A drop, and the delete of a compressed value, are assumed to.
      */
     boolean coversPuts() {
-        return deletesUnknown || (deletes ? bytes >= request.putBytes : bytes > request.putBytes);
+        return deletesUnknown || (deletes ? bytes >= request.content.putBytes : bytes > request.content.putBytes);
     }
 
     /**
@@ -82,7 +82,7 @@ final class FreedSpace {
         if (pending != null) {
             GroupRecords records = pending.records;
             int i = records.find(high, low);
-            length = records.isTombstone(i) ? 0 : records.length(i);
+            length = records.isPut(i) ? records.length(i) : 0;
         } else if (store.reads.findVisible(high, low, key, found)) {
             length = addFound(tombstone) + (refersToBlob ? 0 : store.liveBlobs.lengthAt(found));
         }

@@ -218,7 +218,7 @@ public final class GroupCommit {
                 prefetch(group, i);
             }
             int length = group.length(i);
-            if (group.isTombstone(i)) {
+            if (!group.isPut(i)) {
                 keydirUpdater.delete(group.high(i), group.low(i), group.key(i), segment, length);
             } else {
                 keydirUpdater.put(

@@ -73,12 +73,12 @@ final class PendingWrites {
             }
             GroupRecords records = group.records;
             int i = records.find(fingerprint.high, fingerprint.low);
-            boolean copy = withValue && !records.isTombstone(i);
+            boolean copy = withValue && records.isPut(i);
             if (!records.hasKey(i, key) || (copy && (records.isBlob(i) || records.length(i) > WriteRequest.LARGE))) {
                 return Found.UNREADABLE;
             }
             return new Found(
-                    records.sequence(i), records.isTombstone(i), records.expiry(i), copy ? records.copyValue(i) : null);
+                    records.sequence(i), !records.isPut(i), records.expiry(i), copy ? records.copyValue(i) : null);
         } finally {
             lock.unlock();
         }

@@ -30,8 +30,8 @@ final class RangeWatches {
         }
         List<RangeWatch> own = new ArrayList<>();
         try {
-            request.dropped().forEach(range -> report(range, request));
-            request.forEachKey((buffer, put) -> {
+            request.content.dropped().forEach(range -> report(range, request));
+            request.content.forEachKey((buffer, put) -> {
                 if (!unchanged.isEmpty()) {
                     byte[] key = new byte[buffer.remaining()];
                     buffer.get(buffer.position(), key);
@@ -48,7 +48,7 @@ final class RangeWatches {
     /** Moves the request's own watches of the key to a list, so that the search finds those of other requests. */
     private void report(byte[] key, WriteRequest request, List<RangeWatch> own) {
         while (unchanged.find(key) instanceof RangeWatch watch) {
-            if (request.isCommitOf(watch.owner)) {
+            if (request.outcome.isOf(watch.owner)) {
                 own.add(watch);
                 unchanged.remove(watch);
                 continue;
@@ -61,7 +61,7 @@ final class RangeWatches {
         List<RangeWatch> overlapping = new ArrayList<>();
         unchanged.forEachOverlapping(dropped, node -> overlapping.add((RangeWatch) node));
         for (RangeWatch watch : overlapping) {
-            if (!request.isCommitOf(watch.owner)) {
+            if (!request.outcome.isOf(watch.owner)) {
                 cut(watch, watch.interval.before(dropped));
             }
         }

@@ -76,19 +76,19 @@ final class SpaceAdmission {
         Headroom room = check == null ? null : check.room;
         if (check == null || room == null) {
             long queued = joined - ended + length(request) + manifestBytes(request);
-            if (queued <= space.assured(request.onlyDeletes())) {
+            if (queued <= space.assured(request.content.onlyDeletes())) {
                 return true;
             }
             check = new Check();
             request.spaceCheck = check;
         } else {
             long ahead = joined - check.endedBefore;
-            check.urgent = request.onlyDeletes();
+            check.urgent = request.content.onlyDeletes();
             long spendable = check.urgent ? room.forDeletes() : room.forPuts();
             check.loan = 0;
             if (!check.urgent
                     && check.needed > spendable - ahead
-                    && (request.count() <= MAX_LOOKUPS
+                    && (request.content.count <= MAX_LOOKUPS
                             || check.needed <= Math.max(room.forFreeing(), room.deleteShare()))) {
                 FreedSpace freed = FreedSpace.of(request, store, groups);
                 if (freed.coversPuts()) {
@@ -122,7 +122,7 @@ final class SpaceAdmission {
             request.deservesRoom = check.urgent || check.splitDue;
             // Only a merge that frees its input returns a loan.
             request.wantsLoan = check.urgent && check.isLong && space.links().bytes() == 0;
-            throw space.refuse(request.recordBytes, check.needed, check.usable, check.urgent);
+            throw space.refuse(request.content.recordBytes, check.needed, check.usable, check.urgent);
         }
         if (check.measurements++ > 0) {
             awaitPending.run();
@@ -131,9 +131,9 @@ final class SpaceAdmission {
         check.splitDue = !space.longSegments().toSplit().isEmpty();
         check.needed = length(request)
                 + space.growthForDrops(manifestBytes(request))
-                + (request.count() > 1 ? space.growthForCopy(request.putBytes) : 0);
+                + (request.content.count > 1 ? space.growthForCopy(request.content.putBytes) : 0);
         try {
-            check.room = space.headroom(check.needed + check.ahead, request.onlyDeletes());
+            check.room = space.headroom(check.needed + check.ahead, request.content.onlyDeletes());
         } catch (IOException e) {
             throw Failures.translate("checking free space in " + store.directory.path(), e, store.errorHandler);
         }
@@ -141,16 +141,17 @@ final class SpaceAdmission {
 
     /** Includes a sync marker. */
     private static long length(WriteRequest request) {
-        return request.hintBytes + request.recordBytes + RecordFormat.SYNC_MARKER_LENGTH;
+        return request.content.hintBytes + request.content.recordBytes + RecordFormat.SYNC_MARKER_LENGTH;
     }
 
     private static long manifestBytes(WriteRequest request) {
-        if (request.dropped().isEmpty()) {
+        if (request.content.dropped().isEmpty()) {
             return 0;
         }
-        long records = request.dropped().stream().mapToLong(Drop::length).sum();
+        long records =
+                request.content.dropped().stream().mapToLong(Drop::length).sum();
         return ManifestEditor.DROP_COPIES
-                * ManifestFile.lengthOfDrops(request.dropped().size(), records);
+                * ManifestFile.lengthOfDrops(request.content.dropped().size(), records);
     }
 
     /** Charges an admitted request to its group. Allocates nothing (I22). */
@@ -159,7 +160,7 @@ final class SpaceAdmission {
         Check check = request.spaceCheck;
         request.spaceCheck = null;
         long bytes = check == null ? length(request) : check.needed;
-        boolean urgent = check == null ? request.onlyDeletes() : check.urgent;
+        boolean urgent = check == null ? request.content.onlyDeletes() : check.urgent;
         request.deservesRoom = urgent;
         joined += bytes;
         group.diskBytes += bytes;

@@ -135,7 +135,7 @@ final class WriteGroup {
     /** Marks the request, if any, that has written all records of this failed group. */
     void blameSoleWriter() {
         for (WriteRequest each = firstWaiting; each != null; each = each.next) {
-            each.failedAlone = each.sequences() == records.count();
+            each.failedAlone = each.outcome.sequences() == records.count();
         }
     }
 

@@ -141,7 +141,7 @@ public final class WriteQueue {
         } catch (StoreFailedException e) {
             throw errorHandler.reported(e);
         } finally {
-            request.freeCopy();
+            request.content.freeCopy();
         }
     }
 
@@ -159,7 +159,7 @@ public final class WriteQueue {
                     continue;
                 }
                 WriteGroup joined = join(request);
-                WriteGroup group = joined == null ? request.dependsOn() : joined;
+                WriteGroup group = joined == null ? request.outcome.dependsOn() : joined;
                 if (group == null) {
                     return 0;
                 }
@@ -181,13 +181,13 @@ public final class WriteQueue {
                 failure = request.await(asLeader, spin);
             }
             if (failure == null) {
-                return request.version();
+                return request.outcome.version();
             }
             // Retry a request that wrote nothing (a failed condition or a barrier), since only other writes failed.
             // Also retry if the disk was unexpectedly full: the space is measured now, other writes may have been the
             // cause, and deletes may use the reserve.
-            boolean applied = request.sequences() > 0;
-            boolean mayFree = request.waitsForRoom() || request.hasDeletes();
+            boolean applied = request.outcome.sequences() > 0;
+            boolean mayFree = request.waitsForRoom() || request.content.hasDeletes();
             int maxRetries = !request.failedAlone ? MAX_SPACE_RETRIES : mayFree ? 1 : 0;
             boolean retry = failure instanceof StoreFullException && retries < maxRetries;
             if (failure instanceof StoreFailedException || (applied && !retry)) {
@@ -203,7 +203,7 @@ public final class WriteQueue {
      */
     public CompletableFuture<Long> writeAsync(Write write, Overflow overflow) {
         WriteRequest request = WriteRequest.of(write);
-        return writeAsync(request, overflow, request::version);
+        return writeAsync(request, overflow, request.outcome::version);
     }
 
     /**
@@ -216,7 +216,7 @@ public final class WriteQueue {
         try {
             return enqueue(request, overflow, result);
         } catch (StoreFullException e) {
-            if (wasFull && !request.onlyDeletes()) {
+            if (wasFull && !request.content.onlyDeletes()) {
                 throw e; // stops a producer that does not look at its futures
             }
             CompletableFuture<R> refused = new CompletableFuture<>();
@@ -224,14 +224,14 @@ public final class WriteQueue {
                     .whenComplete((inOrder, failure) -> Futures.fail(refused, e));
             return refused;
         } finally {
-            request.freeCopy();
+            request.content.freeCopy();
         }
     }
 
     private <R> CompletableFuture<R> enqueue(WriteRequest request, Overflow overflow, Supplier<R> result) {
         StackGuard.ensureRoom();
         completer.ensureProgress(); // before the write joins a group
-        if (request.isLarge()) {
+        if (request.content.isLarge()) {
             // Block or reject before allocating memory for the copy.
             lock.lock();
             try {
@@ -250,12 +250,12 @@ public final class WriteQueue {
                 if (!admit(request)) {
                     continue;
                 }
-                AsyncWrite<R> write = new AsyncWrite<>(future, result.get(), request.bytes(), completeGroup);
+                AsyncWrite<R> write = new AsyncWrite<>(future, result.get(), request.content.bytes, completeGroup);
                 WriteGroup joined = join(request);
                 WriteGroup group =
                         joined == null ? groups.groupFor(0) : joined; // failed conditions complete in order too
                 group.addAsync(write);
-                async.acquire(request.bytes());
+                async.acquire(request.content.bytes);
                 lead = claimLead();
             } finally {
                 lock.unlock();
@@ -346,9 +346,9 @@ public final class WriteQueue {
     /** Does the work that can be done outside the lock, before each attempt to join. */
     private void prepare(WriteRequest request) {
         space.prepare(request);
-        if (request.lacksCopy() && request.bytes() > maxHeapBytes) {
-            request.copyTo(GroupRecords.offHeap(directory, request.bytes()));
-        } else if (request.lacksCopy() && request.isLarge()) {
+        if (request.content.lacksCopy() && request.content.bytes > maxHeapBytes) {
+            request.content.copyTo(GroupRecords.offHeap(directory, request.content.bytes));
+        } else if (request.content.lacksCopy() && request.content.isLarge()) {
             GroupRecords spare;
             lock.lock();
             try {
@@ -356,9 +356,9 @@ public final class WriteQueue {
             } finally {
                 lock.unlock();
             }
-            request.copyTo(spare == null ? new GroupRecords() : spare);
+            request.content.copyTo(spare == null ? new GroupRecords() : spare);
         }
-        request.prepare(conditions);
+        request.content.prepare(conditions);
         request.directWrites = DirectWriteGuard.examine(this, request);
     }
 
@@ -368,13 +368,13 @@ public final class WriteQueue {
     @GuardedBy("lock")
     private boolean admit(WriteRequest request) {
         boolean decided = request.decide(conditions, groups, nextSequence);
-        if (request.sequences() > 0 && !space.admits(request, groups)) {
+        if (request.outcome.sequences() > 0 && !space.admits(request, groups)) {
             return false;
         }
-        if (request.version() != 0 && !request.directWrites.isEmpty()) {
+        if (request.outcome.version() != 0 && !request.directWrites.isEmpty()) {
             DirectWriteGuard.check(request.directWrites);
         }
-        if (request.sequences() > 0) {
+        if (request.outcome.sequences() > 0) {
             pending.admitted(request);
         }
         return decided;
@@ -384,8 +384,8 @@ public final class WriteQueue {
     @GuardedBy("lock")
     private @Nullable WriteGroup join(WriteRequest request) {
         WriteGroup group = request.join(groups);
-        nextSequence += request.sequences();
-        if (group != null && request.sequences() > 0) {
+        nextSequence += request.outcome.sequences();
+        if (group != null && request.outcome.sequences() > 0) {
             space.joined(request, group);
         }
         return group;
@@ -402,7 +402,7 @@ public final class WriteQueue {
     private void awaitAsyncRoom(WriteRequest request, Overflow overflow) {
         try {
             ensureOpen();
-            async.await(request.bytes(), overflow);
+            async.await(request.content.bytes, overflow);
         } catch (StoreFailedException e) {
             throw errorHandler.reported(e);
         }

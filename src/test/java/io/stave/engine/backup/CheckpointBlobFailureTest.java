@@ -1,5 +1,6 @@
 package io.stave.engine.backup;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -37,7 +38,7 @@ class CheckpointBlobFailureTest {
     private final SimulatedDirectory target = new SimulatedDirectory();
 
     private Stave open(StoreDirectory directory) {
-        return Engine.open(directory, options, true);
+        return Engine.open(directory, options, INLINE);
     }
 
     private static CheckpointReport checkpoint(Stave store, StoreDirectory into) {

@@ -1,5 +1,6 @@
 package io.stave.engine.backup;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -35,7 +36,7 @@ class CheckpointBlobTest {
     private final Stave store = open(disk);
 
     private static Stave open(StoreDirectory directory) {
-        return Engine.open(directory, OPTIONS, true);
+        return Engine.open(directory, OPTIONS, INLINE);
     }
 
     @AfterEach

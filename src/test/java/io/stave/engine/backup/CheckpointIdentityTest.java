@@ -2,6 +2,7 @@ package io.stave.engine.backup;
 
 import static io.stave.engine.backup.CheckpointStores.copyOf;
 import static io.stave.engine.backup.CheckpointStores.key;
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -66,7 +67,7 @@ class CheckpointIdentityTest {
     private final SimulatedDirectory origin = new SimulatedDirectory();
 
     private static Stave open(StoreDirectory directory) {
-        return Engine.open(directory, OPTIONS, true);
+        return Engine.open(directory, OPTIONS, INLINE);
     }
 
     /** Fails if an identity stands for two contents, or if the forks do not differ in a file with this suffix. */

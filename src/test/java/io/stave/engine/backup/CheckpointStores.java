@@ -1,5 +1,6 @@
 package io.stave.engine.backup;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.stave.CheckpointReport;
@@ -49,7 +50,7 @@ abstract class CheckpointStores {
     }
 
     static Stave open(StoreDirectory directory) {
-        return Engine.open(directory, OPTIONS, true);
+        return Engine.open(directory, OPTIONS, INLINE);
     }
 
     static SimulatedDirectory copyOf(SimulatedDirectory directory) {
@@ -98,7 +99,7 @@ abstract class CheckpointStores {
     }
 
     static ReadOnlyStave openReadOnly(StoreDirectory directory) {
-        return ReadOnlyEngine.open(directory, OPTIONS, true);
+        return ReadOnlyEngine.open(directory, OPTIONS, INLINE);
     }
 
     /** Returns an unrelated, closed store. */

@@ -3,6 +3,7 @@ package io.stave.engine.backup;
 import static io.stave.engine.backup.CheckpointStores.content;
 import static io.stave.engine.backup.CheckpointStores.copyOf;
 import static io.stave.engine.backup.CheckpointStores.key;
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -99,14 +100,14 @@ class CheckpointZerosTest {
     void checkpointSucceedsWithItsZerosIfTheSegmentCannotBeMappedAgain() {
         GateDirectory directory = new GateDirectory(disk);
         SimulatedDirectory target = new SimulatedDirectory();
-        try (Stave store = Engine.open(directory, OPTIONS, true)) {
+        try (Stave store = Engine.open(directory, OPTIONS, INLINE)) {
             store.put(key(1), new byte[1000]);
             var failure = directory.fail(FileOp.MAP, GateDirectory::segment, new IOException("Map failed"));
             StoreInternals.checkpoint(store, target, FAST);
             directory.remove(failure);
 
             assertTrue(store.health().ready());
-            try (Stave opened = Engine.open(copyOf(target), OPTIONS, true)) {
+            try (Stave opened = Engine.open(copyOf(target), OPTIONS, INLINE)) {
                 assertEquals(content(store), content(opened));
             }
         }

@@ -4,6 +4,7 @@ import static io.stave.engine.backup.CheckpointStores.content;
 import static io.stave.engine.backup.CheckpointStores.copyOf;
 import static io.stave.engine.backup.CheckpointStores.key;
 import static io.stave.engine.backup.CheckpointStores.write;
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.stave.CheckpointFile;
@@ -14,7 +15,6 @@ import io.stave.Options;
 import io.stave.Stave;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
-import io.stave.engine.common.EngineSettings;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.WritableFile;
@@ -36,7 +36,7 @@ class CopiedIdentityTest {
             Options.defaults().segmentLength(16 << 10).blobThreshold(10_000).mergePolicy(MergePolicy.manual());
 
     private static Stave open(SimulatedDirectory directory) {
-        return Engine.open(directory, OPTIONS, EngineSettings.INLINE.withImageKeys(1));
+        return Engine.open(directory, OPTIONS, INLINE.withImageKeys(1));
     }
 
     private static List<String> identities(CheckpointReport report) {

@@ -3,6 +3,7 @@ package io.stave.engine.backup;
 import static io.stave.engine.backup.CheckpointStores.content;
 import static io.stave.engine.backup.CheckpointStores.key;
 import static io.stave.engine.backup.CheckpointStores.write;
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -84,7 +85,7 @@ class FastCheckpointTest {
 
     /** Opens a store whose keydir image changes only on request, and whose files can be linked. */
     private void openInline(Path path) throws IOException {
-        store = Engine.open(RealDirectory.open(path), OPTIONS, EngineSettings.INLINE.withImageKeys(1));
+        store = Engine.open(RealDirectory.open(path), OPTIONS, INLINE.withImageKeys(1));
     }
 
     private void reopenInline() throws IOException {

@@ -3,6 +3,7 @@ package io.stave.engine.backup;
 import static io.stave.engine.backup.CheckpointStores.content;
 import static io.stave.engine.backup.CheckpointStores.copyOf;
 import static io.stave.engine.backup.CheckpointStores.write;
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.stave.CheckpointOptions;
@@ -10,7 +11,6 @@ import io.stave.CheckpointReport;
 import io.stave.Stave;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
-import io.stave.engine.common.EngineSettings;
 import io.stave.engine.format.image.KeydirImage;
 import io.stave.engine.format.image.TableFile;
 import io.stave.engine.io.SimulatedDirectory;
@@ -33,7 +33,7 @@ class OverlappingCheckpointsTest {
     private static final List<String> TABLE = List.of(TableFile.name(0));
 
     private final SimulatedDirectory disk = new SimulatedDirectory();
-    private final Stave store = Engine.open(disk, CheckpointStores.OPTIONS, EngineSettings.INLINE.withImageKeys(1));
+    private final Stave store = Engine.open(disk, CheckpointStores.OPTIONS, INLINE.withImageKeys(1));
 
     /** A checkpoint that has fixed its point, and waits to write its files. */
     private final class Unfinished {

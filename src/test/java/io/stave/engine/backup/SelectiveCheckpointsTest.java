@@ -1,5 +1,6 @@
 package io.stave.engine.backup;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -9,7 +10,6 @@ import io.stave.Options;
 import io.stave.Stave;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
-import io.stave.engine.common.EngineSettings;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.spi.SelectiveCheckpoints;
 import java.io.IOException;
@@ -29,7 +29,7 @@ class SelectiveCheckpointsTest {
     private Path directory;
 
     private Stave open(String name) throws IOException {
-        return Engine.open(RealDirectory.create(directory.resolve(name)), Options.defaults(), EngineSettings.INLINE);
+        return Engine.open(RealDirectory.create(directory.resolve(name)), Options.defaults(), INLINE);
     }
 
     private void link(Stave store, String name) {

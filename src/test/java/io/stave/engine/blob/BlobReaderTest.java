@@ -1,5 +1,6 @@
 package io.stave.engine.blob;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -167,7 +168,7 @@ class BlobReaderTest extends BlobStore {
     @Test
     void overwriteDuringGetDoesNotDeleteItsBlob() {
         GateDirectory gate = new GateDirectory(new SimulatedDirectory());
-        try (Stave begun = Engine.open(gate, options, true)) {
+        try (Stave begun = Engine.open(gate, options, INLINE)) {
             begun.put(KEY, bytes(1, 3000));
             beforeTheBlobIsOpened(gate, () -> begun.put(KEY, bytes(2, 10)));
             assertArrayEquals(bytes(1, 3000), begun.get(KEY));
@@ -178,7 +179,7 @@ class BlobReaderTest extends BlobStore {
     @Test
     void snapshotCloseDuringGetDoesNotDeleteItsBlob() {
         GateDirectory gate = new GateDirectory(new SimulatedDirectory());
-        try (Stave begun = Engine.open(gate, options, true)) {
+        try (Stave begun = Engine.open(gate, options, INLINE)) {
             begun.put(KEY, bytes(1, 3000));
             Snapshot snapshot = begun.snapshot();
             beforeTheBlobIsOpened(gate, () -> {

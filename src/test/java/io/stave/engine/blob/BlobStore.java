@@ -1,5 +1,6 @@
 package io.stave.engine.blob;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -29,7 +30,7 @@ abstract class BlobStore {
             .blobChunkLength(CHUNK)
             .clock(clock);
     SimulatedDirectory directory = new SimulatedDirectory();
-    Stave store = Engine.open(directory, options, true);
+    Stave store = Engine.open(directory, options, INLINE);
 
     @AfterEach
     void close() {
@@ -68,7 +69,7 @@ abstract class BlobStore {
     }
 
     void open() {
-        store = Engine.open(directory, options, true);
+        store = Engine.open(directory, options, INLINE);
     }
 
     /** Simulates a power failure and reopens the store. */
@@ -76,7 +77,7 @@ abstract class BlobStore {
         SimulatedDirectory after = directory.crash(state);
         closeQuietly();
         directory = after;
-        store = Engine.open(directory, options, true);
+        store = Engine.open(directory, options, INLINE);
     }
 
     /** Closes a crashed store, ignoring failures. */

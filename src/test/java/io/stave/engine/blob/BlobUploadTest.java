@@ -1,5 +1,6 @@
 package io.stave.engine.blob;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -238,7 +239,7 @@ class BlobUploadTest extends BlobStore {
     void uploadSurvivesCrashAtEveryOperation() {
         for (int point = 0; ; point++) {
             SimulatedDirectory disk = new SimulatedDirectory();
-            Stave begun = Engine.open(disk, options, true);
+            Stave begun = Engine.open(disk, options, INLINE);
             begun.put(KEY, bytes(1, 2000));
             disk.dieAt(disk.operations() + point);
             int[] acknowledged = {0};
@@ -261,7 +262,7 @@ class BlobUploadTest extends BlobStore {
         int point = 0;
         do {
             SimulatedDirectory disk = new SimulatedDirectory();
-            Stave begun = Engine.open(disk, options, true);
+            Stave begun = Engine.open(disk, options, INLINE);
             BlobUpload upload = begun.beginUpload(KEY);
             upload.write(0, ByteBuffer.wrap(first));
             disk.dieAt(disk.operations() + point++);
@@ -272,7 +273,7 @@ class BlobUploadTest extends BlobStore {
                 died = true;
             }
             for (CrashState state : List.of(CrashState.everything(), CrashState.syncedOnly())) {
-                try (Stave reopened = Engine.open(disk.afterCrash(state), options, true);
+                try (Stave reopened = Engine.open(disk.afterCrash(state), options, INLINE);
                         BlobUpload resumed = reopened.resumeUpload(upload.id())) {
                     if (!resumed.chunks().isEmpty()) {
                         resumed.commit();
@@ -313,7 +314,7 @@ class BlobUploadTest extends BlobStore {
     }
 
     private void check(SimulatedDirectory after, int acknowledged, boolean whole, String what) {
-        try (Stave reopened = Engine.open(after, options, true)) {
+        try (Stave reopened = Engine.open(after, options, INLINE)) {
             byte[] found = reopened.get(KEY);
             if (Arrays.equals(found, VALUE)) {
                 assertEquals(List.of(), reopened.uploads(), what);

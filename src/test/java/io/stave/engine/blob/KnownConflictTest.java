@@ -1,5 +1,6 @@
 package io.stave.engine.blob;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -9,7 +10,6 @@ import io.stave.Stave;
 import io.stave.TransactionConflictException;
 import io.stave.TransactionHandle;
 import io.stave.engine.Engine;
-import io.stave.engine.common.EngineSettings;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.GateDirectory;
 import java.util.concurrent.CompletableFuture;
@@ -25,8 +25,8 @@ class KnownConflictTest {
     private static final byte[] LARGE = new byte[100_000];
 
     private final GateDirectory directory = new GateDirectory(new SimulatedDirectory());
-    private final Stave store = Engine.open(
-            directory, Options.defaults().blobThreshold(65_536), EngineSettings.INLINE.withLargeBytes(65_536));
+    private final Stave store =
+            Engine.open(directory, Options.defaults().blobThreshold(65_536), INLINE.withLargeBytes(65_536));
     private final AtomicInteger attempts = new AtomicInteger();
 
     @AfterEach

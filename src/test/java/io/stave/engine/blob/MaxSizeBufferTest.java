@@ -18,11 +18,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Puts a buffer of the maximum possible size. Writes 2 GiB, so it runs only with {@code -Dstave.longestBuffer=true}.
- */
+/** Puts a buffer of the maximum possible size. Writes 2 GiB, so it runs only with {@code -Dstave.test.all=true}. */
 @Tag("long")
-@EnabledIfSystemProperty(named = "stave.longestBuffer", matches = "true")
+@EnabledIfSystemProperty(named = "stave.test.all", matches = "true")
 class MaxSizeBufferTest {
 
     @TempDir

@@ -1,5 +1,6 @@
 package io.stave.engine.blob;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -20,6 +21,7 @@ import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.FileOp;
+import io.stave.engine.support.TestSettings;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.AccessDeniedException;
@@ -36,7 +38,7 @@ class UploadFailureTest extends BlobStore {
     private final GateDirectory gate = new GateDirectory(disk);
 
     private Stave gated(boolean inline) {
-        return Engine.open(gate, options, inline);
+        return Engine.open(gate, options, TestSettings.of(inline));
     }
 
     private static void quietClose(Stave store) {
@@ -89,7 +91,7 @@ class UploadFailureTest extends BlobStore {
         GateDirectory reopening = new GateDirectory(disk.afterCrash(CrashState.everything()));
         GateDirectory.Rule unreadable =
                 reopening.fail(FileOp.OPEN, name -> name.endsWith(".upload"), new AccessDeniedException("a journal"));
-        try (Stave reopened = Engine.open(reopening, options, true)) {
+        try (Stave reopened = Engine.open(reopening, options, INLINE)) {
             assertEquals(List.of(), reopened.uploads());
             reopening.remove(unreadable);
             try (BlobUpload resumed = reopened.resumeUpload(upload.id())) {
@@ -120,7 +122,7 @@ class UploadFailureTest extends BlobStore {
         upload.abort();
         quietClose(begun);
         for (CrashState state : java.util.List.of(CrashState.everything(), CrashState.syncedOnly())) {
-            try (Stave reopened = Engine.open(disk.afterCrash(state), options, true)) {
+            try (Stave reopened = Engine.open(disk.afterCrash(state), options, INLINE)) {
                 byte[] found = reopened.get(KEY);
                 assertTrue(Arrays.equals(found, bytes(1, 2000)) || Arrays.equals(found, bytes(2, CHUNK)));
             }
@@ -146,7 +148,7 @@ class UploadFailureTest extends BlobStore {
             }
         });
         assertThrows(StoreIOException.class, () -> upload.write(0, ByteBuffer.wrap(second)));
-        try (Stave reopened = Engine.open(disk.afterCrash(CrashState.everything()), options, true);
+        try (Stave reopened = Engine.open(disk.afterCrash(CrashState.everything()), options, INLINE);
                 BlobUpload resumed = reopened.resumeUpload(upload.id())) {
             resumed.write(0, ByteBuffer.wrap(first));
             resumed.commit();
@@ -189,7 +191,7 @@ class UploadFailureTest extends BlobStore {
         assertThrows(StoreFailedException.class, () -> begun.put(KEY, bytes(2, 2000)));
         SimulatedDirectory after = disk.afterCrash(CrashState.everything());
         quietClose(begun);
-        try (Stave reopened = Engine.open(after, options, true)) {
+        try (Stave reopened = Engine.open(after, options, INLINE)) {
             assertArrayEquals(bytes(2, 2000), reopened.get(KEY), "its record was written");
         }
     }

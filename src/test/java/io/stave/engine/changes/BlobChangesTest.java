@@ -1,5 +1,7 @@
 package io.stave.engine.changes;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -22,7 +24,6 @@ import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.StoreInternals;
 import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.IndexSettings;
-import io.stave.engine.common.Scheduler;
 import io.stave.engine.io.ChildJvm;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Fault;
@@ -34,6 +35,7 @@ import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.QuietLog;
 import io.stave.engine.support.TestClock;
 import io.stave.engine.support.TestNanoClock;
+import io.stave.engine.support.TestSettings;
 import java.io.IOException;
 import java.lang.ref.Reference;
 import java.nio.ByteBuffer;
@@ -77,7 +79,7 @@ class BlobChangesTest {
 
     @Test
     void changeFeedReportsReplacedBlobAsPutNotAsDelete() throws IOException {
-        try (Stave store = Engine.open(disk, options, true);
+        try (Stave store = Engine.open(disk, options, INLINE);
                 Changes.Cursor changes = store.changes(ALL).after(0)) {
             store.put("first".getBytes(), new byte[1]);
             store.put(BLOB, new byte[2000]);
@@ -95,7 +97,7 @@ class BlobChangesTest {
 
     @Test
     void changeFeedReportsDeletedBlobOnce() {
-        try (Stave store = Engine.open(disk, options, true);
+        try (Stave store = Engine.open(disk, options, INLINE);
                 Changes.Cursor changes = store.changes(ALL).after(0)) {
             store.put(BLOB, new byte[2000]);
             store.delete(BLOB);
@@ -105,7 +107,7 @@ class BlobChangesTest {
 
     @Test
     void changeFeedReportsExpiredBlobAsDeleteOnceFileIsGone() throws IOException {
-        try (Stave store = Engine.open(disk, options, true);
+        try (Stave store = Engine.open(disk, options, INLINE);
                 Changes.Cursor changes = store.changes(ALL).after(0)) {
             store.put(BLOB, new byte[2000], WriteOptions.defaults().timeToLive(Duration.ofMinutes(1)));
             clock.advance(Duration.ofMinutes(2).toMillis());
@@ -118,10 +120,10 @@ class BlobChangesTest {
 
     @Test
     void readOnlyChangeFeedSkipsBlobReplacedByTheWriter() {
-        try (Stave store = Engine.open(disk, options, true)) {
+        try (Stave store = Engine.open(disk, options, INLINE)) {
             store.put(BLOB, new byte[2000]);
             StoreInternals.periodicSync(store).mark();
-            try (ReadOnlyStave reader = ReadOnlyEngine.open(new SimulatedProcess(disk), options, true);
+            try (ReadOnlyStave reader = ReadOnlyEngine.open(new SimulatedProcess(disk), options, INLINE);
                     Changes.Cursor changes = reader.changes(ALL).after(0)) {
                 store.put(BLOB, new byte[3000]);
                 StoreInternals.periodicSync(store).mark();
@@ -132,7 +134,7 @@ class BlobChangesTest {
 
     @Test
     void changeFeedThrowsOnceForMissingBlobFileThenContinues() throws IOException {
-        try (Stave store = Engine.open(disk, options, true);
+        try (Stave store = Engine.open(disk, options, INLINE);
                 Changes.Cursor changes = store.changes(ALL).after(0)) {
             store.put(BLOB, new byte[2000]);
             store.put("last".getBytes(), new byte[1]);
@@ -191,7 +193,7 @@ class BlobChangesTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
     void failedLookupOfABlobIsAnIoErrorThatSkipsNothing(int lookup) {
-        try (Stave store = Engine.open(disk, options, true);
+        try (Stave store = Engine.open(disk, options, INLINE);
                 Changes.Cursor changes = store.changes(ALL).after(0)) {
             store.put(BLOB, new byte[2000]);
             store.delete(BLOB);
@@ -212,8 +214,8 @@ class BlobChangesTest {
                 throw new IOException("EIO");
             }
         });
-        try (Stave store = Engine.open(gate, options, false);
-                ReadOnlyStave reader = ReadOnlyEngine.open(new SimulatedProcess(disk), options, true)) {
+        try (Stave store = Engine.open(gate, options, THREADED);
+                ReadOnlyStave reader = ReadOnlyEngine.open(new SimulatedProcess(disk), options, INLINE)) {
             long version = store.put(BLOB, new byte[2000]);
             Background.await(() -> reader.refresh() && reader.version() == version);
             assertTrue(failed.get());
@@ -223,7 +225,7 @@ class BlobChangesTest {
     @Test
     void blobsThatExpireTogetherShareAnFsync() throws IOException {
         GateDirectory gate = new GateDirectory(disk);
-        try (Stave store = Engine.open(gate, options, true)) {
+        try (Stave store = Engine.open(gate, options, INLINE)) {
             for (byte key = 0; key < 20; key++) {
                 store.put(
                         new byte[] {key},
@@ -241,7 +243,7 @@ class BlobChangesTest {
     @Test
     void expiredBlobWaitsForItsTombstoneIfTheDiskHasRoom() throws IOException {
         GateDirectory gate = new GateDirectory(disk);
-        try (Stave store = Engine.open(gate, options, true)) {
+        try (Stave store = Engine.open(gate, options, INLINE)) {
             store.put(BLOB, new byte[2000], WriteOptions.defaults().timeToLive(Duration.ofMillis(1)));
             clock.advance(1);
             GateDirectory.Rule refusal =
@@ -254,7 +256,7 @@ class BlobChangesTest {
             assertEquals(List.of(), blobFiles());
         }
         clock.advance(-1);
-        try (Stave store = Engine.open(disk.afterCrash(CrashState.everything()), options, true)) {
+        try (Stave store = Engine.open(disk.afterCrash(CrashState.everything()), options, INLINE)) {
             assertNull(store.get(BLOB));
         }
     }
@@ -263,7 +265,7 @@ class BlobChangesTest {
     void expiredBlobIsFreedOnceItsTombstoneHasBeenRefusedForAMinute() throws IOException {
         GateDirectory gate = new GateDirectory(disk);
         TestNanoClock timer = new TestNanoClock();
-        EngineSettings settings = new EngineSettings(Scheduler.INLINE, Long.MAX_VALUE, timer, IndexSettings.DEFAULT);
+        EngineSettings settings = TestSettings.inline(timer).withIndex(IndexSettings.DEFAULT);
         try (Stave store = Engine.open(gate, options, settings)) {
             store.put(BLOB, new byte[2000], WriteOptions.defaults().timeToLive(Duration.ofMillis(1)));
             clock.advance(1);
@@ -283,7 +285,7 @@ class BlobChangesTest {
 
     @Test
     void expiredBlobFreesADiskThatHasNoRoomForItsTombstone() throws IOException {
-        try (Stave store = Engine.open(disk, options, true)) {
+        try (Stave store = Engine.open(disk, options, INLINE)) {
             store.put(BLOB, new byte[2000], WriteOptions.defaults().timeToLive(Duration.ofMillis(1)));
             clock.advance(1);
             disk.fillDisk();

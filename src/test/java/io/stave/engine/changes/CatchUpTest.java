@@ -1,5 +1,6 @@
 package io.stave.engine.changes;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -65,7 +66,7 @@ class CatchUpTest {
     @ParameterizedTest
     @ValueSource(ints = {4 << 10, 64 << 10, 8 << 20})
     void changeCursorVersionAdvancesOnlyAtBatchBoundaries(int segmentLength) {
-        try (Stave store = Engine.open(new SimulatedDirectory(), OPTIONS.segmentLength(segmentLength), true);
+        try (Stave store = Engine.open(new SimulatedDirectory(), OPTIONS.segmentLength(segmentLength), INLINE);
                 Changes.Cursor changes = cursor(store)) {
             fill(store, 100);
             for (int returned = 1; returned <= 100 * BATCH; returned++) {
@@ -79,7 +80,7 @@ class CatchUpTest {
 
     @Test
     void changeCursorVersionNeverFallsInsideAVeryLargeBatch() {
-        try (Stave store = Engine.open(new SimulatedDirectory(), OPTIONS, true);
+        try (Stave store = Engine.open(new SimulatedDirectory(), OPTIONS, INLINE);
                 Changes.Cursor changes = cursor(store)) {
             Batch batch = new Batch();
             for (int i = 0; i < 3 * WINDOW; i++) {
@@ -97,7 +98,7 @@ class CatchUpTest {
     /** The follower lacks the first value of key0 until the last write, so it has no earlier state of the store. */
     @Test
     void changeCursorVersionWaitsForOverwriteOfMergedAwayRecord() {
-        try (Stave store = Engine.open(new SimulatedDirectory(), OPTIONS.segmentLength(4096), true);
+        try (Stave store = Engine.open(new SimulatedDirectory(), OPTIONS.segmentLength(4096), INLINE);
                 Changes.Cursor changes = cursor(store)) {
             fill(store, 50);
             long last = store.put("key0".getBytes(), new byte[1]);
@@ -121,7 +122,7 @@ class CatchUpTest {
     }
 
     private static long allocatedPerChange(int batches, boolean merged) {
-        try (Stave store = Engine.open(new SimulatedDirectory(), OPTIONS.segmentLength(8 << 20), true);
+        try (Stave store = Engine.open(new SimulatedDirectory(), OPTIONS.segmentLength(8 << 20), INLINE);
                 Changes.Cursor changes = cursor(store)) {
             fill(store, batches);
             if (merged) {

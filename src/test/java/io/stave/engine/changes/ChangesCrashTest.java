@@ -1,5 +1,6 @@
 package io.stave.engine.changes;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -43,7 +44,7 @@ class ChangesCrashTest {
     }
 
     private static void runWorkload(SimulatedDirectory disk, Acknowledged acknowledged) {
-        try (Stave store = Engine.open(disk, OPTIONS, true)) {
+        try (Stave store = Engine.open(disk, OPTIONS, INLINE)) {
             for (int i = 0; i < 8; i++) {
                 acknowledged.version = store.put(("key" + i).getBytes(), new byte[900]);
             }
@@ -54,7 +55,7 @@ class ChangesCrashTest {
             store.put("key2".getBytes(), new byte[900]);
             store.merge();
         }
-        try (Stave again = Engine.open(disk, OPTIONS, true)) {
+        try (Stave again = Engine.open(disk, OPTIONS, INLINE)) {
             again.merge();
         }
     }
@@ -100,7 +101,7 @@ class ChangesCrashTest {
     }
 
     private static void checkOutcome(SimulatedDirectory disk, Acknowledged acknowledged, String where) {
-        try (Stave store = Engine.open(disk, OPTIONS, true)) {
+        try (Stave store = Engine.open(disk, OPTIONS, INLINE)) {
             List<String> keys = changesAfter(store, acknowledged.version);
             assertEquals("-key1", keys.isEmpty() ? "nothing" : keys.get(0), where);
         }
@@ -111,14 +112,14 @@ class ChangesCrashTest {
         Options keeping = Options.defaults().keepChanges(Duration.ofDays(1));
         SimulatedDirectory files = new SimulatedDirectory();
         String token;
-        try (Stave store = Engine.open(new SimulatedProcess(files), keeping, true);
+        try (Stave store = Engine.open(new SimulatedProcess(files), keeping, INLINE);
                 Changes.Cursor cursor = store.changes(new byte[0]).after(store.put(new byte[] {1}, new byte[500]))) {
             token = cursor.token();
         }
         files.flip(SegmentNames.segment(1), 300);
         assertEquals(
                 1, SimulatedRepair.run(files, new SimulatedDirectory()).losses().keys());
-        try (Stave store = Engine.open(files, keeping, true)) {
+        try (Stave store = Engine.open(files, keeping, INLINE)) {
             assertThrows(
                     ChangesLostException.class, () -> store.changes(new byte[0]).resume(token));
         }

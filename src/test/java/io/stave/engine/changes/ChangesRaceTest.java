@@ -1,5 +1,6 @@
 package io.stave.engine.changes;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -43,13 +44,13 @@ class ChangesRaceTest {
                 .segmentLength(4096)
                 .mergePolicy(MergePolicy.manual())
                 .keepChanges(Duration.ZERO);
-        return Engine.open(new SimulatedDirectory(), options, true);
+        return Engine.open(new SimulatedDirectory(), options, INLINE);
     }
 
     @Test
     void cursorAfterTheVersionOfAWriteInFlightWaitsForIt() throws Exception {
         GateDirectory disk = new GateDirectory(new SimulatedDirectory());
-        try (Stave store = Engine.open(disk, Options.defaults(), true)) {
+        try (Stave store = Engine.open(disk, Options.defaults(), INLINE)) {
             store.put("a".getBytes(), new byte[1]);
             GateDirectory.Gate fsync = disk.hold(FileOp.FORCE, GateDirectory::segment);
             FutureTask<Void> follow = new FutureTask<>(
@@ -80,7 +81,7 @@ class ChangesRaceTest {
     @Test
     void cursorCanStartAfterTheVersionOfAFailedWrite() {
         GateDirectory disk = new GateDirectory(new SimulatedDirectory());
-        try (Stave store = Engine.open(disk, Options.defaults(), true)) {
+        try (Stave store = Engine.open(disk, Options.defaults(), INLINE)) {
             long written = store.put("a".getBytes(), new byte[1]);
             GateDirectory.Rule full =
                     disk.fail(FileOp.WRITE, GateDirectory::segment, new IOException("No space left on device"));

@@ -1,5 +1,7 @@
 package io.stave.engine.changes;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.NEVER_IDLE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -25,6 +27,7 @@ import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.StoreInternals;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.CrashState;
+import io.stave.engine.io.RealDirectory;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.SimulatedProcess;
 import io.stave.engine.repair.Repair;
@@ -61,7 +64,7 @@ class ChangesTest {
     private final SimulatedDirectory directory = new SimulatedDirectory();
 
     private Stave open(SimulatedDirectory disk) {
-        return Engine.open(disk, options, true);
+        return Engine.open(disk, options, INLINE);
     }
 
     private static byte[] bytes(String text) {
@@ -160,10 +163,9 @@ class ChangesTest {
     }
 
     @Test
-    void waitingCursorIsWokenByWrite(@TempDir Path path) {
-        try (Stave store = Stave.open(path);
+    void waitingCursorIsWokenByWrite(@TempDir Path path) throws IOException {
+        try (Stave store = Engine.open(RealDirectory.create(path), Options.defaults(), NEVER_IDLE);
                 Changes.Cursor changes = store.changes(ALL).after(0)) {
-            StoreInternals.periodicSync(store).neverIdle();
             for (int i = 0; i < 50; i++) {
                 CompletableFuture<Change> next = CompletableFuture.supplyAsync(() -> changes.next(LONG));
                 store.put(bytes("a"), bytes("" + i));
@@ -370,7 +372,7 @@ class ChangesTest {
     @Test
     void readOnlyChangeCursorFailsIfWriterDroppedATombstone() {
         try (Stave store = open(directory);
-                ReadOnlyStave reader = ReadOnlyEngine.open(new SimulatedProcess(directory), options, true)) {
+                ReadOnlyStave reader = ReadOnlyEngine.open(new SimulatedProcess(directory), options, INLINE)) {
             long version = store.put(bytes("a"), bytes("1"));
             StoreInternals.periodicSync(store).mark();
             reader.refresh();

@@ -1,5 +1,6 @@
 package io.stave.engine.changes;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -77,7 +78,7 @@ class KeysOnlyChangesTest {
             directory.resident(false);
             directory.rule((operation, name, position, length) ->
                     bytesRead += operation == FileOp.READ && GateDirectory.segment(name) ? length : 0);
-            try (Stave store = Engine.open(directory, OPTIONS, true)) {
+            try (Stave store = Engine.open(directory, OPTIONS, INLINE)) {
                 for (int i = 0; i < KEYS; i++) {
                     store.put(
                             key(open * KEYS + i),
@@ -158,7 +159,7 @@ class KeysOnlyChangesTest {
             Map<Long, Map<String, Long>> states = new HashMap<>(Map.of(0L, Map.of()));
             Map<String, Long> state = new HashMap<>();
             Map<String, Long> received = new HashMap<>();
-            try (Stave store = Engine.open(new SimulatedDirectory(), OPTIONS.segmentLength(100_000), true);
+            try (Stave store = Engine.open(new SimulatedDirectory(), OPTIONS.segmentLength(100_000), INLINE);
                     Changes.Cursor changes = smallWindows(store)) {
                 for (int round = 0; round < 8; round++) {
                     for (int i = random.nextInt(12); i >= 0; i--) {

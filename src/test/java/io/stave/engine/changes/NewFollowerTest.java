@@ -1,5 +1,6 @@
 package io.stave.engine.changes;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -28,7 +29,7 @@ class NewFollowerTest {
     private static final byte[] KEPT = {1};
 
     private final SimulatedDirectory disk = new SimulatedDirectory();
-    private final Stave store = Engine.open(new SimulatedProcess(disk), OPTIONS, true);
+    private final Stave store = Engine.open(new SimulatedProcess(disk), OPTIONS, INLINE);
 
     @BeforeEach
     void putAndDrop() {
@@ -57,7 +58,7 @@ class NewFollowerTest {
             assertNull(cursor.next(Duration.ZERO));
             token = cursor.token();
         }
-        try (Stave reopened = Engine.open(new SimulatedProcess(disk), OPTIONS, true);
+        try (Stave reopened = Engine.open(new SimulatedProcess(disk), OPTIONS, INLINE);
                 Changes.Cursor cursor = reopened.changes(new byte[0]).resume(token)) {
             assertArrayEquals(KEPT, cursor.next(Duration.ZERO).key());
         }

@@ -1,5 +1,6 @@
 package io.stave.engine.changes;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -45,7 +46,7 @@ class ResumeTokenTest {
             .clock(clock);
 
     private SimulatedDirectory disk = new SimulatedDirectory();
-    private Stave store = Engine.open(disk, options, true);
+    private Stave store = Engine.open(disk, options, INLINE);
 
     @AfterEach
     void close() {
@@ -72,7 +73,7 @@ class ResumeTokenTest {
         store.close();
         clock.advance(1); // gives this open its own epoch id
         disk = next;
-        store = Engine.open(disk, options, true);
+        store = Engine.open(disk, options, INLINE);
     }
 
     private String tokenAfter(int changes) {
@@ -120,7 +121,7 @@ class ResumeTokenTest {
         put("x", "y");
         assertThrows(ChangesLostException.class, () -> resume(store, undone));
         assertEquals(List.of("x", "y"), resume(store, shared));
-        try (ReadOnlyStave reader = ReadOnlyEngine.open(new SimulatedProcess(disk), options, true)) {
+        try (ReadOnlyStave reader = ReadOnlyEngine.open(new SimulatedProcess(disk), options, INLINE)) {
             StoreInternals.periodicSync(store).mark();
             reader.refresh();
             assertThrows(ChangesLostException.class, () -> resume(reader, undone));

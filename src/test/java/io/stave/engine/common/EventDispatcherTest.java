@@ -1,5 +1,6 @@
 package io.stave.engine.common;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
@@ -96,6 +97,6 @@ class EventDispatcherTest {
                         delivered.incrementAndGet();
                     }
                 },
-                EngineSettings.INLINE);
+                INLINE);
     }
 }

@@ -1,5 +1,6 @@
 package io.stave.engine.common;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -32,7 +33,7 @@ class WorkerTest {
     private Worker worker = worker(false);
 
     private Worker worker(boolean inline) {
-        return (inline ? EngineSettings.INLINE : threads.settings).worker("stave-test", health, () -> {
+        return (inline ? INLINE : threads.settings).worker("stave-test", health, () -> {
             duties.incrementAndGet();
             return pause.get();
         });
@@ -304,7 +305,7 @@ class WorkerTest {
             }
             return new Thread(body);
         });
-        try (Worker timed = new Worker("stave-test", health, scheduler[0], () -> 1)) {
+        try (Worker timed = scheduler[0].worker("stave-test", health, () -> 1)) {
             timed.runHere(true);
             assertFalse(get(locked));
         }

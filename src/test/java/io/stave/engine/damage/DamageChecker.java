@@ -1,5 +1,7 @@
 package io.stave.engine.damage;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+
 import io.stave.CorruptionException;
 import io.stave.FormatVersionException;
 import io.stave.ReadOnlyStave;
@@ -64,7 +66,7 @@ final class DamageChecker {
     Verdict read() {
         SimulatedDirectory disk = store.disk();
         Verdict verdict;
-        try (ReadOnlyStave open = ReadOnlyEngine.open(guarded(disk), StoreImageBuilder.OPTIONS, true)) {
+        try (ReadOnlyStave open = ReadOnlyEngine.open(guarded(disk), StoreImageBuilder.OPTIONS, INLINE)) {
             ObservedState observed = ObservedState.of(open, image.keys());
             verdict = verdict(state(observed), observed);
             require(observed.isInOrder(open), "a range shows something else than the gets");
@@ -89,7 +91,7 @@ final class DamageChecker {
     /** Reads such a store. The damage may surface in a get or in the keydir load, but never as a wrong value. */
     void readDuringLoad() {
         SimulatedDirectory disk = store.disk();
-        try (Stave open = Engine.open(guarded(disk), StoreImageBuilder.OPTIONS, true)) {
+        try (Stave open = Engine.open(guarded(disk), StoreImageBuilder.OPTIONS, INLINE)) {
             ObservedState observed = ObservedState.of(open, image.keys());
             if (touched.stream().anyMatch(TableFile::isName)) {
                 // Without its table, a lookup cannot prove that a key is absent either.
@@ -123,7 +125,7 @@ final class DamageChecker {
         long before = AllocationMeter.allocated();
         ObservedState observed;
         int state;
-        try (Stave open = Engine.open(guarded(disk), StoreImageBuilder.OPTIONS, true)) {
+        try (Stave open = Engine.open(guarded(disk), StoreImageBuilder.OPTIONS, INLINE)) {
             require(
                     AllocationMeter.allocated() - before < MAX_HEAP_BYTES,
                     "it took " + (AllocationMeter.allocated() - before) + " bytes of heap");
@@ -324,7 +326,7 @@ final class DamageChecker {
                 disk.damage(file, bytes);
             }
         });
-        try (Stave open = Engine.open(disk, StoreImageBuilder.OPTIONS, true)) {
+        try (Stave open = Engine.open(disk, StoreImageBuilder.OPTIONS, INLINE)) {
             ObservedState observed = ObservedState.of(open, image.keys());
             require(observed.held().equals(image.contents()), "it was mended and shows " + observed);
         }
@@ -357,7 +359,7 @@ final class DamageChecker {
 
     private void checkReopened(SimulatedDirectory disk, ObservedState before) {
         Map<Integer, ModelValue> expected = new TreeMap<>(before.held());
-        try (Stave open = Engine.open(disk.afterCrash(CrashState.everything()), StoreImageBuilder.OPTIONS, true)) {
+        try (Stave open = Engine.open(disk.afterCrash(CrashState.everything()), StoreImageBuilder.OPTIONS, INLINE)) {
             ObservedState after = ObservedState.of(open, image.keys());
             require(after.damaged().isEmpty(), "still damaged after it was put anew: " + after);
             Set<Integer> anew = new HashSet<>(before.damaged().keySet());

@@ -1,5 +1,6 @@
 package io.stave.engine.damage;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
@@ -29,7 +30,7 @@ class ManifestRollbackTest {
 
     private static CorruptionException refusal(DamagedStore store) {
         assertEquals(Verdict.REFUSED, new DamageChecker(store).write(true));
-        try (Stave open = Engine.open(store.disk(), StoreImageBuilder.OPTIONS, true)) {
+        try (Stave open = Engine.open(store.disk(), StoreImageBuilder.OPTIONS, INLINE)) {
             throw new AssertionError("the open succeeded: " + open.recoveryReport());
         } catch (StaveException e) {
             return assertInstanceOf(CorruptionException.class, e);

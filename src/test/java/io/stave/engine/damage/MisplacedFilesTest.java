@@ -1,5 +1,6 @@
 package io.stave.engine.damage;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -47,7 +48,7 @@ class MisplacedFilesTest {
         Verdict read = new DamageChecker(store).read();
         Verdict written = new DamageChecker(store).write(true);
         try (Stave open =
-                Engine.open(new DamageChecker(store).guarded(store.disk()), StoreImageBuilder.OPTIONS, true)) {
+                Engine.open(new DamageChecker(store).guarded(store.disk()), StoreImageBuilder.OPTIONS, INLINE)) {
             assertEquals(Verdict.AS_BEFORE, read);
             assertEquals(Verdict.AS_BEFORE, written);
             return null;
@@ -73,7 +74,7 @@ class MisplacedFilesTest {
     void swappedHintFilesAreIgnored() {
         DamagedStore store = store().swap(hint(FIRST), hint(SECOND));
         assertEquals(null, refusal(store));
-        try (Stave open = Engine.open(store.disk(), StoreImageBuilder.OPTIONS, true)) {
+        try (Stave open = Engine.open(store.disk(), StoreImageBuilder.OPTIONS, INLINE)) {
             RecoveryReport report = open.recoveryReport();
             assertEquals(2, report.hintsRejected().size(), report::toString);
             assertEquals(2, report.segmentsScanned(), report::toString);
@@ -100,7 +101,7 @@ class MisplacedFilesTest {
                 .end("went on");
         SimulatedDirectory copy = new SimulatedDirectory();
         longer.earlier().get(0).forEach(copy::damage);
-        Engine.open(copy, StoreImageBuilder.OPTIONS, true).close();
+        Engine.open(copy, StoreImageBuilder.OPTIONS, INLINE).close();
         assertEquals(null, refusal(new DamagedStore(longer).put("older hint", hint(FIRST), copy.content(hint(FIRST)))));
     }
 
@@ -202,7 +203,7 @@ class MisplacedFilesTest {
                 store().put("foreign", "notes.txt", new byte[] {1}).put("foreign", "1.seg", new byte[] {2});
         assertEquals(null, refusal(store));
         SimulatedDirectory disk = store.disk();
-        Engine.open(disk, StoreImageBuilder.OPTIONS, true).close();
+        Engine.open(disk, StoreImageBuilder.OPTIONS, INLINE).close();
         assertNotNull(disk.content("notes.txt"));
         assertNotNull(disk.content("1.seg"));
     }

@@ -1,5 +1,6 @@
 package io.stave.engine.damage;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -87,21 +88,21 @@ class OpenStoreDamageTest {
 
     @Test
     void bitFlipUnderOpenStoreAffectsOnlyItsKey() throws IOException {
-        try (Stave store = Engine.open(disk, StoreImageBuilder.OPTIONS, true)) {
+        try (Stave store = Engine.open(disk, StoreImageBuilder.OPTIONS, INLINE)) {
             assertEquals(bitsOfLiveRecords(), flipEveryBit(store));
         }
     }
 
     @Test
     void bitFlipUnderReadOnlyStoreAffectsOnlyItsKey() throws IOException {
-        try (ReadOnlyStave store = ReadOnlyEngine.open(disk, StoreImageBuilder.OPTIONS, true)) {
+        try (ReadOnlyStave store = ReadOnlyEngine.open(disk, StoreImageBuilder.OPTIONS, INLINE)) {
             assertEquals(bitsOfLiveRecords(), flipEveryBit(store));
         }
     }
 
     /** Keys 20, 21 and 22 share one segment, half of which is garbage. */
     private Stave threeAndDead() {
-        Stave store = Engine.open(disk, StoreImageBuilder.OPTIONS, true);
+        Stave store = Engine.open(disk, StoreImageBuilder.OPTIONS, INLINE);
         for (int round = 0; round < 2; round++) {
             for (int key = 20; key < 23; key++) {
                 store.put(StoreImageBuilder.key(key), new byte[500 + key]);
@@ -122,7 +123,7 @@ class OpenStoreDamageTest {
         SimulatedDirectory left = disk.afterCrash(CrashState.everything());
         Set<Integer> keys = Set.of(0, 1, 2, 3, 4, 5, 20, 21, 22);
         String file = SegmentNames.segment(3);
-        try (Stave store = Engine.open(left, StoreImageBuilder.OPTIONS, true)) {
+        try (Stave store = Engine.open(left, StoreImageBuilder.OPTIONS, INLINE)) {
             Map<Integer, ModelValue> all = ObservedState.of(store, keys).held();
             byte[] sound = left.content(file);
             byte[] damaged = sound.clone();
@@ -156,7 +157,7 @@ class OpenStoreDamageTest {
             assertEquals(1, observed.damaged().size(), observed::toString);
         }
         SimulatedDirectory left = disk.afterCrash(CrashState.everything());
-        try (Stave store = Engine.open(left.afterCrash(CrashState.everything()), StoreImageBuilder.OPTIONS, true)) {
+        try (Stave store = Engine.open(left.afterCrash(CrashState.everything()), StoreImageBuilder.OPTIONS, INLINE)) {
             ObservedState observed = ObservedState.of(store, keys);
             assertEquals(1, observed.damaged().size(), observed::toString);
             assertEquals(2, observed.held().size(), observed::toString);
@@ -166,7 +167,7 @@ class OpenStoreDamageTest {
         bytes[(bit + 8 * 2000) / 8] ^= 1;
         SimulatedDirectory mended = left.afterCrash(CrashState.everything());
         mended.damage(file, bytes);
-        try (Stave store = Engine.open(mended, StoreImageBuilder.OPTIONS, true)) {
+        try (Stave store = Engine.open(mended, StoreImageBuilder.OPTIONS, INLINE)) {
             assertEquals(3, ObservedState.of(store, keys).held().size());
         }
     }

@@ -1,5 +1,8 @@
 package io.stave.engine.damage;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.THREADED;
+
 import io.stave.Batch;
 import io.stave.BlobUpload;
 import io.stave.Compression;
@@ -92,14 +95,14 @@ final class StoreImageBuilder {
     }
 
     StoreImageBuilder open() {
-        store = Engine.open(gate, options, true);
+        store = Engine.open(gate, options, INLINE);
         return this;
     }
 
     /** Opens the store with the sealer blocked, so that segments stay unsealed as a crash may find them. */
     StoreImageBuilder openWithoutSealing() {
         sealing = gate.hold(GateDirectory.FileOp.CREATE, name -> name.endsWith(".hint.tmp"));
-        store = Engine.open(gate, options, false);
+        store = Engine.open(gate, options, THREADED);
         return this;
     }
 

@@ -1,5 +1,7 @@
 package io.stave.engine.disk;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.THREADED;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -14,7 +16,6 @@ import io.stave.Stave;
 import io.stave.StoreFullException;
 import io.stave.StoreListener;
 import io.stave.engine.Engine;
-import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.disk.MergeSpace.Reservation;
 import io.stave.engine.format.manifest.ManifestFile;
@@ -72,7 +73,7 @@ class DiskSpaceTest {
                     reserve,
                     () -> 0,
                     refusals::incrementAndGet,
-                    new EventDispatcher(Path.of("test"), StoreListener.NONE, EngineSettings.INLINE));
+                    new EventDispatcher(Path.of("test"), StoreListener.NONE, INLINE));
         } catch (IOException e) {
             throw new AssertionError(e);
         }
@@ -364,7 +365,7 @@ class DiskSpaceTest {
     void fullStoreCanBeReadEmptiedAndReused() throws IOException {
         Options options = Options.defaults().segmentLength(64 * 1024).mergePolicy(MergePolicy.manual());
         disk.capacity(2 << 20);
-        try (Stave store = Engine.open(directory, options, false)) {
+        try (Stave store = Engine.open(directory, options, THREADED)) {
             for (int i = 0; i < 100; i++) {
                 store.put(key(i), new byte[4000]);
             }

@@ -6,6 +6,8 @@ import static io.stave.engine.disk.SmallDisk.VALUE;
 import static io.stave.engine.disk.SmallDisk.batch;
 import static io.stave.engine.disk.SmallDisk.fill;
 import static io.stave.engine.disk.SmallDisk.key;
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -70,7 +72,7 @@ class FreeingCommitsTest {
 
     @Test
     void competingWorkersDrainAQueue() throws Exception {
-        try (Stave store = Engine.open(disk, AUTOMATIC, false)) {
+        try (Stave store = Engine.open(disk, AUTOMATIC, THREADED)) {
             int jobs = fillCompletely(store);
             Background<Integer> other = Background.run(() -> drain(store, jobs));
             assertEquals(jobs, drain(store, jobs) + other.join());
@@ -101,7 +103,7 @@ class FreeingCommitsTest {
     @ParameterizedTest
     @ValueSource(ints = {60_000, 150_000, 400_000, 520_000})
     void jobsThatAreLongerThanTheShareForDeletesAreDrained(int length) throws Exception {
-        try (Stave store = Engine.open(SmallDisk.of(16 << 20), AUTOMATIC, false)) {
+        try (Stave store = Engine.open(SmallDisk.of(16 << 20), AUTOMATIC, THREADED)) {
             int jobs = fillWith(store, () -> new byte[length]);
             topUp(store);
             Background<Integer> other = Background.run(() -> drain(store, jobs));
@@ -121,7 +123,7 @@ class FreeingCommitsTest {
                         throw e.getCause();
                     }
                 });
-        try (Stave store = Engine.open(directory, linked ? AUTOMATIC : MANUAL, false)) {
+        try (Stave store = Engine.open(directory, linked ? AUTOMATIC : MANUAL, THREADED)) {
             fillWith(store, () -> new byte[240_000]);
             topUp(store);
             Batch move = new Batch().delete(key(0)).put(key(MOVED), new byte[240_000]);
@@ -138,7 +140,7 @@ class FreeingCommitsTest {
             random.nextBytes(value);
             return Arrays.copyOf(value, 4000);
         };
-        try (Stave store = Engine.open(disk, MANUAL.compression(Compression.ZSTD), true)) {
+        try (Stave store = Engine.open(disk, MANUAL.compression(Compression.ZSTD), INLINE)) {
             for (int i = 0; i < 200; i++) {
                 store.put(key(i), halfRandom.get());
             }
@@ -156,7 +158,7 @@ class FreeingCommitsTest {
 
     @Test
     void shortValueReplacesABlob() {
-        try (Stave store = Engine.open(disk, MANUAL.blobThreshold(50_000), true)) {
+        try (Stave store = Engine.open(disk, MANUAL.blobThreshold(50_000), INLINE)) {
             store.put(key(MOVED), new byte[100_000]);
             fillCompletely(store);
             assertTrue(store.put(key(MOVED), new byte[1000]) > 0);
@@ -165,7 +167,7 @@ class FreeingCommitsTest {
 
     @Test
     void dropMayLeaveAMarker() {
-        try (Stave store = Engine.open(disk, MANUAL, true)) {
+        try (Stave store = Engine.open(disk, MANUAL, INLINE)) {
             fillCompletely(store);
             assertTrue(store.apply(new Batch().dropRange(key(0), key(9)).put(COUNTER, key(9)))
                     .applied());
@@ -174,7 +176,7 @@ class FreeingCommitsTest {
 
     @Test
     void garbageInTheActiveSegmentIsReclaimed() {
-        try (Stave store = Engine.open(disk, AUTOMATIC, false)) {
+        try (Stave store = Engine.open(disk, AUTOMATIC, THREADED)) {
             fillCompletely(store);
             for (int i = 0; i < 20; i++) {
                 store.apply(new Batch().delete(key(i * MOVED)).put(key((i + 1) * MOVED), VALUE));
@@ -184,7 +186,7 @@ class FreeingCommitsTest {
 
     @Test
     void refusedPutStartsAMergeOfTheActiveSegment() {
-        try (Stave store = Engine.open(disk, AUTOMATIC, false)) {
+        try (Stave store = Engine.open(disk, AUTOMATIC, THREADED)) {
             store.put(key(0), new byte[50_000]);
             store.delete(key(0));
             int length = (int) store.health().disk().spareBytes() + 20_000;
@@ -195,7 +197,7 @@ class FreeingCommitsTest {
 
     @Test
     void onlyCommitsThatDoNotGrowTheLiveDataAreAdmitted() {
-        try (Stave store = Engine.open(disk, MANUAL, true)) {
+        try (Stave store = Engine.open(disk, MANUAL, INLINE)) {
             fillCompletely(store);
             List<Batch> growing = List.of(
                     batch(0, 1),
@@ -215,7 +217,7 @@ class FreeingCommitsTest {
 
     @Test
     void deletesKeepRoomWhileNoMergeRuns() {
-        try (Stave store = Engine.open(disk, MANUAL, true)) {
+        try (Stave store = Engine.open(disk, MANUAL, INLINE)) {
             int values = fillCompletely(store);
             assertThrows(StoreFullException.class, () -> {
                 for (int i = 0; i < values; i++) {

@@ -1,5 +1,6 @@
 package io.stave.engine.disk;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -52,7 +53,7 @@ class FullDiskBlobTest {
     @Test
     void listenerIsNotifiedWhenBlobsFillTheDisk() {
         directory.capacity(20_000_000);
-        try (Stave store = Engine.open(directory, options, true)) {
+        try (Stave store = Engine.open(directory, options, INLINE)) {
             fill(store, 0, BLOB);
             assertFalse(store.health().diskHeadroom());
             assertEquals(List.of(DiskRoom.Level.LOW), told);
@@ -62,7 +63,7 @@ class FullDiskBlobTest {
     @Test
     void diskFullOfBlobsCanBeEmptied() {
         directory.capacity(20_000_000);
-        try (Stave store = Engine.open(directory, options, true)) {
+        try (Stave store = Engine.open(directory, options, INLINE)) {
             store.put(new byte[] {1}, new byte[10]);
             int blobs = fill(store, 0, BLOB);
             assertTrue(blobs > 150);

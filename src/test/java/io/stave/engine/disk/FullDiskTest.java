@@ -1,5 +1,7 @@
 package io.stave.engine.disk;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -46,7 +48,7 @@ class FullDiskTest {
     private final SimulatedDirectory directory = new SimulatedDirectory();
 
     private static Stave open(SimulatedDirectory directory) {
-        return Engine.open(directory, OPTIONS, true);
+        return Engine.open(directory, OPTIONS, INLINE);
     }
 
     /** Puts until the disk is full; returns how many puts were acknowledged. */
@@ -70,16 +72,16 @@ class FullDiskTest {
 
     @Test
     void storeWithoutItsReserveOpensOnlyForReadingAndSaysSo() {
-        try (Stave store = Engine.open(new SimulatedProcess(directory), OPTIONS, true)) {
+        try (Stave store = Engine.open(new SimulatedProcess(directory), OPTIONS, INLINE)) {
             store.put(new byte[] {1}, new byte[] {2});
         }
         directory.fillDisk();
 
         String refusal = assertThrows(
-                        StoreFullException.class, () -> Engine.open(new SimulatedProcess(directory), OPTIONS, true))
+                        StoreFullException.class, () -> Engine.open(new SimulatedProcess(directory), OPTIONS, INLINE))
                 .getMessage();
         assertTrue(refusal.contains("outside the store") && !refusal.contains("delete keys"), refusal);
-        try (ReadOnlyStave reader = ReadOnlyEngine.open(directory, OPTIONS, true)) {
+        try (ReadOnlyStave reader = ReadOnlyEngine.open(directory, OPTIONS, INLINE)) {
             assertEquals(2, reader.get(new byte[] {1})[0]);
         }
     }
@@ -123,7 +125,7 @@ class FullDiskTest {
         directory.capacity(volume);
         GateDirectory large = new GateDirectory(directory);
         large.total(64L << 30);
-        try (Stave store = Engine.open(large, options, true)) {
+        try (Stave store = Engine.open(large, options, INLINE)) {
             int put = 0;
             while (put < 3_000) {
                 store.put(Keys.value(put, 8), new byte[length]);
@@ -162,7 +164,7 @@ class FullDiskTest {
             SplittableRandom random = new SplittableRandom(seed);
             int longest = random.nextBoolean() ? 40 : 3000;
             Options options = Options.defaults().segmentLength(4096L << random.nextInt(3));
-            try (Stave store = Engine.open(disk, options, true)) {
+            try (Stave store = Engine.open(disk, options, INLINE)) {
                 for (int round = 0; round < 2; round++) {
                     List<Integer> keys = fill(store, random, longest);
                     assertTrue(keys.size() > 50, "seed " + seed + ": room for " + keys.size());
@@ -186,7 +188,7 @@ class FullDiskTest {
     void deletingKeysInALoopEmptiesAStoreOnAFullDisk(long reservedForRoot) throws IOException {
         directory.capacity(400_000);
         directory.reserveForRoot(reservedForRoot);
-        try (Stave store = Engine.open(directory, OPTIONS.durability(Durability.OS), false)) {
+        try (Stave store = Engine.open(directory, OPTIONS.durability(Durability.OS), THREADED)) {
             int written = fill(store, 0);
             directory.fillDisk();
             for (int i = 0; i < written; i++) {
@@ -286,7 +288,7 @@ class FullDiskTest {
         Options options = Options.defaults().segmentLength(4096).mergePolicy(MergePolicy.manual());
         SimulatedDirectory running = new SimulatedDirectory();
         SimulatedDirectory killed;
-        try (Stave store = Engine.open(running, options, true)) {
+        try (Stave store = Engine.open(running, options, INLINE)) {
             store.put(Keys.key(1), new byte[3000]);
             store.put(Keys.key(1), new byte[1]);
             store.snapshot(); // keeps the inputs
@@ -294,7 +296,7 @@ class FullDiskTest {
             killed = running.afterCrash(CrashState.everything());
         }
         killed.fillDisk();
-        try (Stave store = Engine.open(killed, options, true)) {
+        try (Stave store = Engine.open(killed, options, INLINE)) {
             assertEquals(1, store.get(Keys.key(1)).length);
         }
     }

@@ -6,6 +6,8 @@ import static io.stave.engine.disk.SmallDisk.VALUE;
 import static io.stave.engine.disk.SmallDisk.batch;
 import static io.stave.engine.disk.SmallDisk.fill;
 import static io.stave.engine.disk.SmallDisk.key;
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -28,7 +30,7 @@ class LongSegmentsTest {
     private final SimulatedDirectory disk = SmallDisk.of(8 << 20);
 
     private Stave open() {
-        return Engine.open(new SimulatedProcess(disk), MANUAL, true);
+        return Engine.open(new SimulatedProcess(disk), MANUAL, INLINE);
     }
 
     @ParameterizedTest
@@ -72,7 +74,7 @@ class LongSegmentsTest {
 
     @Test
     void backgroundMergeReturnsTheRoomForTheCopy() {
-        try (Stave store = Engine.open(disk, AUTOMATIC, false)) {
+        try (Stave store = Engine.open(disk, AUTOMATIC, THREADED)) {
             store.apply(batch(0, 300));
             assertTrue(store.put(key(300), new byte[3_500_000]) > 0, "the put waits for the split");
         }
@@ -92,7 +94,7 @@ class LongSegmentsTest {
     void longValueCanBeDeletedFromALargeVolumeThatItHasFilled() {
         GateDirectory shared = new GateDirectory(disk);
         shared.total(1L << 40);
-        try (Stave store = Engine.open(shared, MANUAL.segmentLength(64 << 10), true)) {
+        try (Stave store = Engine.open(shared, MANUAL.segmentLength(64 << 10), INLINE)) {
             for (int round = 0; round < 2; round++) {
                 store.merge();
                 store.put(key(0), new byte[(int) store.health().disk().spareBytes() - 100]);

@@ -4,6 +4,8 @@ import static io.stave.engine.disk.SmallDisk.MANUAL;
 import static io.stave.engine.disk.SmallDisk.VALUE;
 import static io.stave.engine.disk.SmallDisk.batch;
 import static io.stave.engine.disk.SmallDisk.key;
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -36,7 +38,7 @@ class RefusedWritesTest {
 
     private final SimulatedDirectory disk = SmallDisk.of(2 << 20);
     private final GateDirectory directory = new GateDirectory(disk);
-    private final Stave store = Engine.open(directory, MANUAL.durability(Durability.SYNC), false);
+    private final Stave store = Engine.open(directory, MANUAL.durability(Durability.SYNC), THREADED);
     private GateDirectory.Gate gate;
     private CompletableFuture<Long> first;
 
@@ -63,7 +65,7 @@ class RefusedWritesTest {
     @Test
     void endlessStreamLeavesRoomForOtherPuts() {
         Options options = MANUAL.blobThreshold(20_000).blobChunkLength(4096);
-        try (Stave other = Engine.open(SmallDisk.of(2 << 20), options, true)) {
+        try (Stave other = Engine.open(SmallDisk.of(2 << 20), options, INLINE)) {
             long[] minSpare = {Long.MAX_VALUE};
             InputStream endless = new InputStream() {
                 @Override

@@ -1,5 +1,6 @@
 package io.stave.engine.disk;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -122,7 +123,7 @@ class ReserveTest {
     /** Returns a store with some segments and a RESERVE file, on a disk that a foreign file then fills completely. */
     private Stave storeOnExternallyFilledDisk() throws IOException {
         directory.capacity(VOLUME);
-        Stave store = Engine.open(directory, OPTIONS, true);
+        Stave store = Engine.open(directory, OPTIONS, INLINE);
         for (int i = 0; i < 150; i++) {
             store.put(key(i), Keys.value(i, 500));
         }
@@ -160,7 +161,7 @@ class ReserveTest {
         assertNotNull(store);
         directory = after;
         leave(0);
-        try (Stave again = Engine.open(directory, OPTIONS, true)) {
+        try (Stave again = Engine.open(directory, OPTIONS, INLINE)) {
             assertEquals(150, again.stats().keys());
         }
     }

@@ -10,14 +10,13 @@ import io.stave.Stave;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
 import io.stave.engine.common.EngineSettings;
-import io.stave.engine.common.IndexSettings;
-import io.stave.engine.common.Scheduler;
 import io.stave.engine.format.segment.Drop;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.TestNanoClock;
+import io.stave.engine.support.TestSettings;
 import io.stave.internal.Bounds;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -85,8 +84,7 @@ class DelegationTest extends DropStores {
     @Test
     void releasedPutDoesNotUncoverTheOneThatItsDelegatePassedOver() {
         TestNanoClock time = new TestNanoClock();
-        EngineSettings settings =
-                new EngineSettings(Scheduler.INLINE, Long.MAX_VALUE, time, IndexSettings.EAGER).withDropStepKeys(8);
+        EngineSettings settings = TestSettings.inline(time).withDropStepKeys(8);
         try (Stave store = Engine.open(disk, OPTIONS, settings)) {
             fill(store, "a", 30, 1);
             endSegment(store);

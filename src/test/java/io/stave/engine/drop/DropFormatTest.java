@@ -1,5 +1,6 @@
 package io.stave.engine.drop;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -106,7 +107,7 @@ class DropFormatTest extends DropStores {
     void unusedSegmentOfTheOldFormatIsUnmappedEvenIfItCannotBeRemoved() {
         for (int failing = 1; failing < 12; failing++) {
             SimulatedDirectory files = new SimulatedDirectory();
-            Stave store = Engine.open(files, Options.defaults().segmentLength(4096), true);
+            Stave store = Engine.open(files, Options.defaults().segmentLength(4096), INLINE);
             store.put(new byte[] {1}, new byte[3000]);
             store.put(new byte[] {2}, new byte[1]); // so that the next segment is created
             files.failFrom(failing, Fault.ENOSPC.on(Fault.Call.CREATE));

@@ -1,5 +1,6 @@
 package io.stave.engine.drop;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.stave.Batch;
@@ -26,7 +27,7 @@ abstract class DropStores {
 
     static final Options OPTIONS =
             ChosenKeydir.in(Options.defaults().segmentLength(4096).mergePolicy(MergePolicy.manual()));
-    static final EngineSettings SETTINGS = EngineSettings.INLINE.withDropStepKeys(8);
+    static final EngineSettings SETTINGS = INLINE.withDropStepKeys(8);
 
     final SimulatedDirectory disk = new SimulatedDirectory();
 

@@ -1,5 +1,6 @@
 package io.stave.engine.drop;
 
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -136,7 +137,7 @@ class DropTest extends DropStores {
     @Test
     void conditionsAndUpdatesSeeADropThatIsStillQueued() throws Exception {
         GateDirectory gates = new GateDirectory(disk);
-        try (Stave store = Engine.open(gates, OPTIONS.segmentLength(1 << 20), false)) {
+        try (Stave store = Engine.open(gates, OPTIONS.segmentLength(1 << 20), THREADED)) {
             store.dropPrefix(bytes("z"));
             long version = store.put(bytes("a1"), VALUE);
             store.put(bytes("a2"), VALUE);

@@ -13,11 +13,10 @@ import io.stave.Stave;
 import io.stave.StoreFullException;
 import io.stave.engine.Engine;
 import io.stave.engine.common.EngineSettings;
-import io.stave.engine.common.IndexSettings;
-import io.stave.engine.common.Scheduler;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.model.SimulatedProcess;
 import io.stave.engine.support.TestNanoClock;
+import io.stave.engine.support.TestSettings;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -31,8 +30,7 @@ class FullDiskDropsTest extends DropStores {
     private static final Options KEEPING = SMALL.keepChanges(Duration.ofDays(1));
 
     private final TestNanoClock time = new TestNanoClock();
-    private final EngineSettings settings =
-            new EngineSettings(Scheduler.INLINE, Long.MAX_VALUE, time, IndexSettings.EAGER).withDropStepKeys(64);
+    private final EngineSettings settings = TestSettings.inline(time).withDropStepKeys(64);
 
     @BeforeEach
     void limitTheDisk() {

@@ -1,5 +1,6 @@
 package io.stave.engine.drop;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -9,7 +10,6 @@ import io.stave.Options;
 import io.stave.Stave;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
-import io.stave.engine.common.EngineSettings;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.model.SimulatedProcess;
 import java.util.List;
@@ -41,7 +41,7 @@ class ManyDropsTest extends DropStores {
     }
 
     private Stave openLarge() {
-        return Engine.open(new SimulatedProcess(disk), LARGE, EngineSettings.INLINE);
+        return Engine.open(new SimulatedProcess(disk), LARGE, INLINE);
     }
 
     private static void drop(Stave store, Shape shape) {

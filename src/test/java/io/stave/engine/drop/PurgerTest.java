@@ -20,8 +20,6 @@ import io.stave.StoreFullException;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
 import io.stave.engine.common.EngineSettings;
-import io.stave.engine.common.IndexSettings;
-import io.stave.engine.common.Scheduler;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
@@ -31,6 +29,7 @@ import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.TestNanoClock;
+import io.stave.engine.support.TestSettings;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -104,8 +103,7 @@ class PurgerTest extends DropStores {
     @Test
     void silentDropThatNoMergeFollowsGetsTombstones() {
         TestNanoClock time = new TestNanoClock();
-        EngineSettings settings =
-                new EngineSettings(Scheduler.INLINE, Long.MAX_VALUE, time, IndexSettings.EAGER).withDropStepKeys(8);
+        EngineSettings settings = TestSettings.inline(time).withDropStepKeys(8);
         try (Stave store = Engine.open(disk, OPTIONS, settings)) {
             fill(store, "a", 200, 300);
             store.dropPrefix(bytes("a"));
@@ -126,10 +124,7 @@ class PurgerTest extends DropStores {
         GateDirectory files = new GateDirectory(disk);
         files.resident(false); // so that hints are read with calls that it counts
         try (Stave store = Engine.open(
-                files,
-                OPTIONS,
-                new EngineSettings(Scheduler.INLINE, Long.MAX_VALUE, new TestNanoClock(), IndexSettings.EAGER)
-                        .withDropStepKeys(8))) {
+                files, OPTIONS, TestSettings.inline(new TestNanoClock()).withDropStepKeys(8))) {
             fill(store, "a", 200, 300);
             store.dropPrefix(bytes("a"));
             purge(store);

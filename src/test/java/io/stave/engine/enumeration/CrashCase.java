@@ -1,5 +1,7 @@
 package io.stave.engine.enumeration;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+
 import io.stave.Stave;
 import io.stave.StoreFullException;
 import io.stave.engine.Engine;
@@ -116,7 +118,7 @@ record CrashCase(
     /** Returns a replay of the recovery from this crash, from its first operation until the store is open. */
     Replay recovery() {
         SimulatedDirectory directory = left().keepHistory();
-        try (Stave recovered = Engine.open(directory, ScriptedStore.OPTIONS.clock(new TestClock(now())), true)) {
+        try (Stave recovered = Engine.open(directory, ScriptedStore.OPTIONS.clock(new TestClock(now())), INLINE)) {
             assert recovered != null;
             return directory.replay();
         } catch (StoreFullException e) {

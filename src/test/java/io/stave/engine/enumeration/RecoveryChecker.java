@@ -1,5 +1,6 @@
 package io.stave.engine.enumeration;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -119,7 +120,7 @@ final class RecoveryChecker {
     }
 
     private Stave open(SimulatedDirectory directory) {
-        return Engine.open(directory, ScriptedStore.OPTIONS.clock(clock), true);
+        return Engine.open(directory, ScriptedStore.OPTIONS.clock(clock), INLINE);
     }
 
     private static SimulatedDirectory copy(SimulatedDirectory directory) {
@@ -164,7 +165,7 @@ final class RecoveryChecker {
             return; // not a store yet
         }
         SimulatedDirectory directory = copy(left);
-        try (ReadOnlyStave reader = ReadOnlyEngine.open(directory, ScriptedStore.OPTIONS.clock(clock), true)) {
+        try (ReadOnlyStave reader = ReadOnlyEngine.open(directory, ScriptedStore.OPTIONS.clock(clock), INLINE)) {
             assertEquals(contents, Keys.contents(reader), "read-only open before recovery");
         }
         assertEquals(List.of(), directory.leaks());
@@ -227,7 +228,7 @@ final class RecoveryChecker {
         return segmentStats;
     }
 
-    /** Another recovery changes only the MANIFEST, its copy, and files that depend on free space. */
+    /** Another recovery changes only the MANIFEST, its copy, BACKLOG, and files that depend on free space. */
     private void checkSameFiles(SimulatedDirectory once, SimulatedDirectory twice) throws IOException {
         assertEquals(sameEachTime(once), sameEachTime(twice), "files after a second recovery");
         for (String name : sameEachTime(once)) {
@@ -246,8 +247,8 @@ final class RecoveryChecker {
 
     private List<String> sameEachTime(SimulatedDirectory directory) throws IOException {
         return directory.list().stream()
-                .filter(name ->
-                        !name.equals(RESERVE) && !name.equals(MergedFile.NAME) && !(tight && name.endsWith(".hint")))
+                .filter(name -> !Set.of(RESERVE, MergedFile.NAME, "BACKLOG").contains(name)
+                        && !(tight && name.endsWith(".hint")))
                 .filter(name -> !writtenBySweeps.contains(name))
                 .toList();
     }

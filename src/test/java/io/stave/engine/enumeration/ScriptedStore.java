@@ -1,5 +1,7 @@
 package io.stave.engine.enumeration;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.NEVER_IDLE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -17,7 +19,6 @@ import io.stave.StoreIOException;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
-import io.stave.engine.common.EngineSettings;
 import io.stave.engine.faults.Ceilings;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Fault;
@@ -103,7 +104,7 @@ final class ScriptedStore {
 
     private Map<Integer, ModelValue> crashContents() {
         SimulatedDirectory left = directory.afterCrash(CrashState.syncedOnly());
-        try (Stave recovered = Engine.open(left, OPTIONS.clock(clock), true)) {
+        try (Stave recovered = Engine.open(left, OPTIONS.clock(clock), INLINE)) {
             return Keys.contents(recovered);
         }
     }
@@ -167,8 +168,7 @@ final class ScriptedStore {
         Stave opened = Engine.open(
                 seen,
                 options.clock(clock),
-                EngineSettings.of(inline).withDropStepKeys(2).withLargeBytes(OPTIONS.blobThreshold() + 500));
-        StoreInternals.periodicSync(opened).neverIdle();
+                (inline ? INLINE : NEVER_IDLE).withDropStepKeys(2).withLargeBytes(OPTIONS.blobThreshold() + 500));
         store = opened;
         if (killed) {
             stepLog.assertContents(Keys.contents(opened));
@@ -240,7 +240,7 @@ final class ScriptedStore {
 
     /** Restarts the recording from this image; earlier steps were only setup. */
     private void restartRecording(SimulatedDirectory image) {
-        try (Stave recovered = Engine.open(image.afterCrash(CrashState.everything()), OPTIONS.clock(clock), true)) {
+        try (Stave recovered = Engine.open(image.afterCrash(CrashState.everything()), OPTIONS.clock(clock), INLINE)) {
             stepLog.recovered(Keys.contents(recovered));
         }
         stepLog.discardSteps();

@@ -1,5 +1,6 @@
 package io.stave.engine.enumeration;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -96,7 +97,7 @@ record SyncedByteCorruption(String file, int offset) {
     static void checkOutcome(SimulatedDirectory damaged, long now) {
         assertThrows(
                 CorruptionException.class,
-                () -> Engine.open(damaged, ScriptedStore.OPTIONS.clock(new TestClock(now)), true));
+                () -> Engine.open(damaged, ScriptedStore.OPTIONS.clock(new TestClock(now)), INLINE));
         for (Operation operation : damaged.log()) {
             assertTrue(LOCK_FILES.contains(operation.name()), () -> "a failed open modified the store: " + operation);
         }

@@ -1,5 +1,6 @@
 package io.stave.engine.events;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -96,7 +97,7 @@ class JfrEventsTest {
     }
 
     private Stave open() {
-        return Engine.open(disk, OPTIONS, true);
+        return Engine.open(disk, OPTIONS, INLINE);
     }
 
     private static byte[] bytes(String text) {
@@ -147,7 +148,7 @@ class JfrEventsTest {
         RecordedEvent failed = only(record(
                 "io.stave.Open",
                 () -> assertThrows(
-                        StoreIOException.class, () -> Engine.open(disk, OPTIONS.createIfMissing(false), true))));
+                        StoreIOException.class, () -> Engine.open(disk, OPTIONS.createIfMissing(false), INLINE))));
         assertTrue(failed.getString("failure").contains("there is no store"), failed::toString);
     }
 

@@ -1,5 +1,7 @@
 package io.stave.engine.faults;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+
 import io.stave.Durability;
 import io.stave.MergePolicy;
 import io.stave.Options;
@@ -70,7 +72,7 @@ record FaultImage(SimulatedDirectory files, Map<Integer, ModelValue> contents, l
             return new FaultImage(directory, contents, BEGINNING);
         }
         TestClock clock = new TestClock(BEGINNING);
-        Stave store = Engine.open(directory, OPTIONS.clock(clock), true);
+        Stave store = Engine.open(directory, OPTIONS.clock(clock), INLINE);
         int puts = kind == Kind.LARGE ? 60 : 20;
         for (int i = 0; i < puts; i++) {
             boolean expires = kind == Kind.EXPIRING && i >= puts / 2 && i % 2 == 0;

@@ -1,5 +1,6 @@
 package io.stave.engine.faults;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -106,7 +107,7 @@ final class FaultReaders {
     void openReader() {
         boolean opened = attempt.test(() -> {
             ReadOnlyStave now =
-                    ReadOnlyEngine.open(new SimulatedProcess(directory), FaultImage.OPTIONS.clock(clock), true);
+                    ReadOnlyEngine.open(new SimulatedProcess(directory), FaultImage.OPTIONS.clock(clock), INLINE);
             reader = now;
             shown = contents(now);
         });

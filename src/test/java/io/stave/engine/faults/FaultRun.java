@@ -1,5 +1,6 @@
 package io.stave.engine.faults;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -89,7 +90,7 @@ final class FaultRun {
             failLater();
         }
         try {
-            store = Engine.open(directory, FaultImage.OPTIONS.clock(clock), true);
+            store = Engine.open(directory, FaultImage.OPTIONS.clock(clock), INLINE);
         } catch (StaveException e) {
             assertTrue(directory.failures() > 0, () -> "open failed without an injected fault: " + e);
         }
@@ -397,7 +398,7 @@ final class FaultRun {
         if (!tight) {
             return first;
         }
-        try (Stave recovered = Engine.open(first, FaultImage.OPTIONS.clock(clock), true)) {
+        try (Stave recovered = Engine.open(first, FaultImage.OPTIONS.clock(clock), INLINE)) {
             assert recovered != null;
             return directory.afterCrash(state);
         } catch (StoreFullException e) {
@@ -411,7 +412,7 @@ final class FaultRun {
     private void recovers(CrashState state) {
         SimulatedDirectory after = crashStateThatOpens(state);
         History known = history.copy();
-        try (Stave recovered = Engine.open(after, FaultImage.OPTIONS.clock(clock), true)) {
+        try (Stave recovered = Engine.open(after, FaultImage.OPTIONS.clock(clock), INLINE)) {
             known.recovered(Keys.contents(recovered));
             RecoveryReport report = recovered.recoveryReport();
             assertNull(report.keydirRejected(), "no fault may publish an invalid table");

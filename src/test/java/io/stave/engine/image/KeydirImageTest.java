@@ -1,5 +1,6 @@
 package io.stave.engine.image;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -89,12 +90,12 @@ class KeydirImageTest {
     @Test
     @DisabledOnOs(value = OS.WINDOWS, disabledReason = "without file keys, a mapped file is never reopened")
     void lookupInAColdImageReadsTheFile(@TempDir Path path) {
-        try (Stave store = Engine.open(openDirectory(path), OPTIONS, true)) {
+        try (Stave store = Engine.open(openDirectory(path), OPTIONS, INLINE)) {
             fillAndSave(store);
         }
         GateDirectory gate = new GateDirectory(openDirectory(path));
         gate.resident(false);
-        try (Stave store = Engine.open(gate, OPTIONS, true)) {
+        try (Stave store = Engine.open(gate, OPTIONS, INLINE)) {
             assertFalse(contents(store).contains("absent"));
             assertEquals(0, gate.count(FileOp.TOUCH, TableFile::isName), "a page fault would read ahead");
         }
@@ -120,7 +121,7 @@ class KeydirImageTest {
     void imageSavedDuringAMergeResurrectsNothing(String moment) {
         GateDirectory gate = new GateDirectory(disk);
         AtomicBoolean saved = new AtomicBoolean();
-        try (Stave store = Engine.open(gate, OPTIONS, true)) {
+        try (Stave store = Engine.open(gate, OPTIONS, INLINE)) {
             fill(store, 1);
             store.put(key(0), new byte[1]);
             for (int i = 0; i < 8; i++) { // too many bytes of keys to repoint from memory
@@ -146,7 +147,7 @@ class KeydirImageTest {
 
     @Test
     void powerLossKeepsTheUnsyncedWritesThatAnImageReflects() throws IOException {
-        try (Stave store = Engine.open(disk, OPTIONS, true)) {
+        try (Stave store = Engine.open(disk, OPTIONS, INLINE)) {
             store.put(key(0), new byte[1]);
             StoreInternals.saveImage(store);
             disk.forceNames();
@@ -157,11 +158,10 @@ class KeydirImageTest {
 
     @Test
     void readerUsesTheImageOfARunningWriter() {
-        try (Stave store = Engine.open(new SimulatedProcess(disk), OPTIONS, true)) {
+        try (Stave store = Engine.open(new SimulatedProcess(disk), OPTIONS, INLINE)) {
             fill(store, 1);
             StoreInternals.saveImage(store);
-            try (ReadOnlyStave reader =
-                    ReadOnlyEngine.open(new SimulatedProcess(disk), OPTIONS, EngineSettings.INLINE)) {
+            try (ReadOnlyStave reader = ReadOnlyEngine.open(new SimulatedProcess(disk), OPTIONS, INLINE)) {
                 assertEquals(contents(store), contents(reader));
                 assertTrue(reader.recoveryReport().keydirRestored());
             }
@@ -212,7 +212,7 @@ class KeydirImageTest {
     void imageIsRejectedAfterAnEarlierReleaseHasRepairedAndOpenedTheStore(String copiedBy, @TempDir Path root)
             throws IOException {
         Path path = root.resolve("store");
-        try (Stave store = Engine.open(openDirectory(path), OPTIONS, true)) {
+        try (Stave store = Engine.open(openDirectory(path), OPTIONS, INLINE)) {
             fill(store, 1);
             store.put(key(0), new byte[4096]); // in a segment of its own
             StoreInternals.saveTables(store, table -> table == StoreInternals.tableOf(store, key(0)));
@@ -234,7 +234,7 @@ class KeydirImageTest {
             path = root.resolve("restored");
         }
         for (int open = 0; open < 2; open++) {
-            try (Stave store = Engine.open(openDirectory(path), OPTIONS, true)) {
+            try (Stave store = Engine.open(openDirectory(path), OPTIONS, INLINE)) {
                 assertArrayEquals(new byte[201], store.get(key(0)));
                 assertFalse(store.recoveryReport().keydirRestored());
             }
@@ -278,7 +278,7 @@ class KeydirImageTest {
     @Test
     void checkpointsAndRestoresCarryTheImage(@TempDir Path root) {
         List<String> expected;
-        try (Stave store = Engine.open(openDirectory(root.resolve("store")), OPTIONS, true)) {
+        try (Stave store = Engine.open(openDirectory(root.resolve("store")), OPTIONS, INLINE)) {
             fill(store, 1);
             StoreInternals.saveTables(store, table -> table < 8);
             store.checkpoint(root.resolve("checkpoint"));
@@ -291,7 +291,7 @@ class KeydirImageTest {
         Stave.restore(root.resolve("checkpoint"), root.resolve("restored"));
         Stave.restore(root.resolve("store"), root.resolve("copied"));
         for (String name : List.of("checkpoint", "restored", "copied", "checkpoint", "restored", "copied")) {
-            try (Stave copy = Engine.open(openDirectory(root.resolve(name)), OPTIONS, true)) {
+            try (Stave copy = Engine.open(openDirectory(root.resolve(name)), OPTIONS, INLINE)) {
                 assertEquals(expected, contents(copy), name);
                 assertTrue(copy.recoveryReport().keydirRestored(), name);
                 assertNull(copy.recoveryReport().keydirRejected(), name);
@@ -305,13 +305,13 @@ class KeydirImageTest {
     void tableTruncatedWhileMappedIsRebuilt(@TempDir Path root) throws IOException {
         List<String> expected;
         int table;
-        try (Stave store = Engine.open(openDirectory(root), OPTIONS, true)) {
+        try (Stave store = Engine.open(openDirectory(root), OPTIONS, INLINE)) {
             fill(store, 1);
             table = StoreInternals.tableOf(store, key(0));
             StoreInternals.saveTables(store, each -> each == table);
             expected = contents(store);
         }
-        try (Stave store = Engine.open(openDirectory(root), OPTIONS, true)) {
+        try (Stave store = Engine.open(openDirectory(root), OPTIONS, INLINE)) {
             // Compiled code reports a failed page later than the interpreter does.
             assertTrue(IntStream.range(0, 100_000).allMatch(i -> store.contains(key(0))));
             Files.write(root.resolve(TableFile.name(table)), new byte[0]);
@@ -323,7 +323,7 @@ class KeydirImageTest {
     @Test
     @DisabledOnOs(value = OS.WINDOWS, disabledReason = "a mapped file cannot be truncated")
     void tableWhoseHeaderCannotBeReadIsRejected(@TempDir Path root) throws IOException {
-        try (Stave store = Engine.open(openDirectory(root), OPTIONS, true)) {
+        try (Stave store = Engine.open(openDirectory(root), OPTIONS, INLINE)) {
             fill(store, 1);
             StoreInternals.saveTables(store, table -> table == 0);
         }
@@ -350,14 +350,14 @@ class KeydirImageTest {
                 throw new NoSuchFileException(name);
             }
         });
-        try (ReadOnlyStave reader = ReadOnlyEngine.open(gate, OPTIONS, EngineSettings.INLINE)) {
+        try (ReadOnlyStave reader = ReadOnlyEngine.open(gate, OPTIONS, INLINE)) {
             assertTrue(reader.recoveryReport().keydirRestored());
         }
     }
 
     @Test
     void idleStoreCatchesUpOnceAndSmallStoreHasNoImage() throws IOException {
-        try (Stave store = Engine.open(disk, OPTIONS, EngineSettings.INLINE.withImageKeys(KEYS))) {
+        try (Stave store = Engine.open(disk, OPTIONS, INLINE.withImageKeys(KEYS))) {
             ImageSaver saver = StoreInternals.imageSaver(store);
             store.put(key(0), new byte[1]);
             saver.tick();
@@ -384,8 +384,7 @@ class KeydirImageTest {
     @Test
     void imageGivesUpItsDiskSpaceBeforeAPutIsRejected() throws IOException {
         disk.capacity(4 << 20);
-        try (Stave store =
-                Engine.open(disk, OPTIONS.segmentLength(64 << 10), EngineSettings.INLINE.withImageKeys(KEYS))) {
+        try (Stave store = Engine.open(disk, OPTIONS.segmentLength(64 << 10), INLINE.withImageKeys(KEYS))) {
             fillAndSave(store);
             assertThrows(StoreFullException.class, () -> IntStream.range(0, 1000)
                     .forEach(i -> store.put(key(i), new byte[10_000])));
@@ -398,7 +397,7 @@ class KeydirImageTest {
     @Test
     void heldBatchIsPublishedOnRelease() throws Exception {
         GateDirectory gate = new GateDirectory(disk);
-        try (Stave store = Engine.open(gate, OPTIONS, EngineSettings.INLINE.withImageKeys(KEYS))) {
+        try (Stave store = Engine.open(gate, OPTIONS, INLINE.withImageKeys(KEYS))) {
             fill(store, 1);
             ImageSaver saver = StoreInternals.imageSaver(store);
             AtomicReference<ImageSaver.Hold> hold = new AtomicReference<>();
@@ -436,7 +435,7 @@ class KeydirImageTest {
 
     @Test
     void preparingACheckpointCatchesUpOnMergedTombstones() {
-        try (Stave store = Engine.open(disk, OPTIONS, EngineSettings.INLINE.withImageKeys(KEYS / 4))) {
+        try (Stave store = Engine.open(disk, OPTIONS, INLINE.withImageKeys(KEYS / 4))) {
             fill(store, 1);
             IntStream.range(0, KEYS / 2).forEach(i -> store.delete(key(i)));
             store.put(key(0), new byte[1]); // garbage, so that the segment is worth merging
@@ -460,7 +459,7 @@ class KeydirImageTest {
         disk = copy();
         disk.delete("RESERVE");
         disk.fillDisk();
-        try (Stave store = Engine.open(disk, OPTIONS, true)) {
+        try (Stave store = Engine.open(disk, OPTIONS, INLINE)) {
             assertEquals(KEYS, store.stats().keys());
             assertEquals(List.of(), KeydirImage.files(disk));
         }
@@ -481,7 +480,7 @@ class KeydirImageTest {
 
     private void run(Consumer<Stave> steps) {
         disk = copy();
-        try (Stave store = Engine.open(disk, OPTIONS, true)) {
+        try (Stave store = Engine.open(disk, OPTIONS, INLINE)) {
             steps.accept(store);
         }
         assertEquals(List.of(), disk.leaks());
@@ -504,8 +503,8 @@ class KeydirImageTest {
     private RecoveryReport assertSameAsHints() {
         SimulatedDirectory plain = copy();
         assertTrue(assertDoesNotThrow(() -> KeydirImage.delete(plain)));
-        try (Stave expected = Engine.open(plain, OPTIONS, true);
-                Stave actual = Engine.open(copy(), OPTIONS, true)) {
+        try (Stave expected = Engine.open(plain, OPTIONS, INLINE);
+                Stave actual = Engine.open(copy(), OPTIONS, INLINE)) {
             assertEquals(contents(expected), contents(actual));
             assertEquals(expected.stats().segments(), actual.stats().segments());
             assertEquals(contents(expected), contents(actual));

@@ -1,5 +1,6 @@
 package io.stave.engine.io;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -37,7 +38,7 @@ class WindowsRulesTest {
     private final SimulatedDirectory disk = new SimulatedDirectory().windowsRules();
 
     private Stave open() {
-        return Engine.open(new SimulatedProcess(disk), OPTIONS, true);
+        return Engine.open(new SimulatedProcess(disk), OPTIONS, INLINE);
     }
 
     @Test
@@ -79,7 +80,7 @@ class WindowsRulesTest {
     @Test
     void recoveryFsyncsASegmentThatItCannotTruncate() throws IOException {
         SimulatedProcess killed = new SimulatedProcess(disk);
-        Engine.open(killed, OPTIONS.durability(Durability.OS), true).put(KEY, VALUE);
+        Engine.open(killed, OPTIONS.durability(Durability.OS), INLINE).put(KEY, VALUE);
         killed.kill();
         for (String name : disk.list()) {
             if (name.endsWith(".seg")) {
@@ -94,7 +95,7 @@ class WindowsRulesTest {
         recovered.close();
 
         assertTrue(disk.refusals() > 0);
-        try (Stave store = Engine.open(afterPowerCut, OPTIONS, true)) {
+        try (Stave store = Engine.open(afterPowerCut, OPTIONS, INLINE)) {
             assertArrayEquals(VALUE, store.get(KEY));
         }
     }
@@ -104,7 +105,7 @@ class WindowsRulesTest {
         try (Stave store = open()) {
             store.put(KEY, VALUE);
         }
-        try (ReadOnlyStave reader = ReadOnlyEngine.open(new SimulatedProcess(disk), OPTIONS, true);
+        try (ReadOnlyStave reader = ReadOnlyEngine.open(new SimulatedProcess(disk), OPTIONS, INLINE);
                 Stave store = open()) {
             assertTrue(disk.refusals() > 0);
             store.put(VALUE, reader.get(KEY));

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.TestDepth;
 import io.stave.engine.support.Background;
 import java.nio.ByteBuffer;
 import java.util.Comparator;
@@ -66,9 +67,10 @@ class FingerprintTableTest {
     void behavesLikeASortedMap(int keys) {
         Random random = new Random(keys);
         TreeMap<Id, Long> model = new TreeMap<>(ORDER);
-        for (int i = 0; i < 150_000; i++) {
+        int steps = TestDepth.repetitions(keys > 300 ? 150_000 : 30_000, 150_000);
+        for (int i = 0; i < steps; i++) {
             Id id = new Id(high(random.nextInt(keys)), random.nextInt(2) - 1, random.nextInt(1 + 30_000 / keys) - 1);
-            boolean growing = i < 90_000;
+            boolean growing = i < steps / 5 * 3;
             Id next = model.ceilingKey(id);
             if (random.nextInt(10) < (growing ? 8 : 1)) {
                 table.put(id.high, id.low, id.tag, i);

@@ -106,7 +106,7 @@ class GroupRecordsTest {
         add(put(8), 2);
         add(delete(7), 3);
         assertEquals(3, group.sequence(group.find(7, 0)));
-        assertTrue(group.isTombstone(group.find(7, 0)));
+        assertFalse(group.isPut(group.find(7, 0)));
         assertEquals(2, group.sequence(group.find(8, 0)));
         assertEquals(-1, group.find(9, 0));
     }
@@ -205,7 +205,7 @@ class GroupRecordsTest {
         while (!sealed.get() && !leader.done()) {
             int i = group.find(49, 0);
             assertEquals(50, group.sequence(i));
-            assertFalse(group.isTombstone(i));
+            assertTrue(group.isPut(i));
         }
         leader.join();
     }

@@ -1,5 +1,7 @@
 package io.stave.engine.log;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -60,7 +62,7 @@ class MissingHintsTest {
     @BeforeEach
     void closedStoreWithoutHints() throws IOException {
         SimulatedDirectory made = new SimulatedDirectory();
-        try (Stave store = Engine.open(made, OPTIONS, true)) {
+        try (Stave store = Engine.open(made, OPTIONS, INLINE)) {
             for (int i = 0; i < 30; i++) {
                 store.put(Keys.key(i % 8), Keys.value(i, 900));
             }
@@ -81,7 +83,7 @@ class MissingHintsTest {
     }
 
     private static Stave open(StoreDirectory directory) {
-        return Engine.open(directory, OPTIONS, false);
+        return Engine.open(directory, OPTIONS, THREADED);
     }
 
     private static boolean isTemporaryHint(String name) {
@@ -127,7 +129,7 @@ class MissingHintsTest {
         SimulatedDirectory crashed = disk.afterCrash(CrashState.everything());
         directory.open(third);
         store.close();
-        try (Stave next = Engine.open(crashed, OPTIONS, true)) {
+        try (Stave next = Engine.open(crashed, OPTIONS, INLINE)) {
             assertEquals(2, next.recoveryReport().segmentsFromHints());
             assertEquals(allHints.size() - 2, next.recoveryReport().segmentsScanned());
             assertEquals(expected, Keys.contents(next));
@@ -166,7 +168,7 @@ class MissingHintsTest {
         assertEquals(List.of(), disk.leaks());
         SimulatedDirectory closed = disk.afterCrash(CrashState.everything());
         assertTrue(closed.list().stream().noneMatch(name -> name.contains(HintFile.SUFFIX)), closed::toString);
-        try (Stave again = Engine.open(closed, OPTIONS, true)) {
+        try (Stave again = Engine.open(closed, OPTIONS, INLINE)) {
             assertEquals(allHints.size(), again.recoveryReport().segmentsScanned());
             assertTrue(closed.list().containsAll(allHints));
         }
@@ -217,7 +219,7 @@ class MissingHintsTest {
         GateDirectory directory = new GateDirectory(disk);
         Gate sealer = directory.hold(
                 FileOp.OPEN, name -> Thread.currentThread().getName().equals("stave-seal"));
-        try (Stave store = Engine.open(directory, LONG_KEYS, false)) {
+        try (Stave store = Engine.open(directory, LONG_KEYS, THREADED)) {
             sealer.awaitArrivals(1);
             assertThrows(StoreFullException.class, () -> {
                 for (int more = keys; ; more++) {
@@ -242,7 +244,7 @@ class MissingHintsTest {
         disk.delete("RESERVE");
         // A merge and a hint fit, but not in addition to the reserve for deletes.
         disk.capacity(disk.totalBytes() - disk.free() + (140 << 10));
-        try (Stave store = Engine.open(disk, LONG_KEYS, true)) {
+        try (Stave store = Engine.open(disk, LONG_KEYS, INLINE)) {
             assertEquals(Set.of(), hints());
             assertThrows(StoreFullException.class, () -> store.put(longKey(0), new byte[100]));
             store.delete(longKey(0));
@@ -255,7 +257,7 @@ class MissingHintsTest {
         SimulatedDirectory made = new SimulatedDirectory();
         made.capacity(8 << 20);
         int keys = 0;
-        try (Stave store = Engine.open(made, LONG_KEYS, true)) {
+        try (Stave store = Engine.open(made, LONG_KEYS, INLINE)) {
             while (made.free() > 5 << 20) {
                 store.put(longKey(keys++), new byte[100]);
             }

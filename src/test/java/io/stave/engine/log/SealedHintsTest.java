@@ -1,5 +1,6 @@
 package io.stave.engine.log;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -50,7 +51,7 @@ class SealedHintsTest {
     @EnumSource(Use.class)
     void hintWrittenAtSealMatchesRebuiltHint(Use use) throws IOException {
         Options options = Options.defaults().segmentLength(4096).mergePolicy(MergePolicy.manual());
-        try (Stave store = Engine.open(directory, options, true)) {
+        try (Stave store = Engine.open(directory, options, INLINE)) {
             for (int i = 0; i < 1500; i++) {
                 write(store, use, i);
             }

@@ -1,5 +1,6 @@
 package io.stave.engine.log;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -25,7 +26,7 @@ class SealerTest {
     private static final Options OPTIONS = Options.defaults().segmentLength(4096);
 
     private final SimulatedDirectory directory = new SimulatedDirectory();
-    private final Stave store = Engine.open(directory, OPTIONS, true);
+    private final Stave store = Engine.open(directory, OPTIONS, INLINE);
 
     @BeforeAll
     static void silenceLogging() {
@@ -49,7 +50,7 @@ class SealerTest {
         assertTrue(sealed.isSealed());
         SimulatedDirectory after = directory.crash(CrashState.syncedOnly());
         assertTrue(after.list().contains("0000000000000001.hint"));
-        try (Stave recovered = Engine.open(after, OPTIONS, true)) {
+        try (Stave recovered = Engine.open(after, OPTIONS, INLINE)) {
             assertEquals(1, recovered.recoveryReport().segmentsFromHints());
             assertEquals(3900, recovered.get(new byte[] {2}).length);
         }
@@ -78,7 +79,7 @@ class SealerTest {
         assertEquals(
                 List.of(SegmentStats.State.ACTIVE, SegmentStats.State.ACTIVE, SegmentStats.State.ACTIVE), states());
         store.close();
-        try (Stave reopened = Engine.open(directory.afterCrash(CrashState.syncedOnly()), OPTIONS, true)) {
+        try (Stave reopened = Engine.open(directory.afterCrash(CrashState.syncedOnly()), OPTIONS, INLINE)) {
             assertTrue(reopened.recoveryReport().clean());
             assertEquals(3, reopened.stats().keys());
         }

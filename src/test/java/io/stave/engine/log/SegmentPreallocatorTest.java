@@ -1,5 +1,7 @@
 package io.stave.engine.log;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -56,7 +58,7 @@ class SegmentPreallocatorTest {
     }
 
     private static Stave open(StoreDirectory directory) {
-        return Engine.open(directory, OPTIONS, true);
+        return Engine.open(directory, OPTIONS, INLINE);
     }
 
     private static byte[] key(int i) {
@@ -217,7 +219,7 @@ class SegmentPreallocatorTest {
 
     @Test
     void writersDoNotWaitWhileTheActiveSegmentHasSpace() throws Exception {
-        try (Stave store = Engine.open(directory, OPTIONS.durability(Durability.OS), false)) {
+        try (Stave store = Engine.open(directory, OPTIONS.durability(Durability.OS), THREADED)) {
             waitForTheSecond(store);
             assertEquals(1500, store.get(key(4)).length);
         }
@@ -227,7 +229,7 @@ class SegmentPreallocatorTest {
     @Test
     void fullSegmentGrowsWhileTheNextIsBeingCreated() throws Exception {
         Options growing = OPTIONS.segmentLength(32 << 20).durability(Durability.OS);
-        try (Stave store = Engine.open(directory, growing, false)) {
+        try (Stave store = Engine.open(directory, growing, THREADED)) {
             Gate creation = directory.hold(FileOp.FORCE, SECOND::equals);
             int put = 0;
             for (long bytes = 0; bytes + 200_020 <= 8 << 20; bytes += 200_020) {
@@ -256,7 +258,7 @@ class SegmentPreallocatorTest {
      */
     @Test
     void smallPutStartsNewSegmentAfterAnOversizedBatch() {
-        try (Stave store = Engine.open(disk, OPTIONS.segmentLength(256 << 20), true)) {
+        try (Stave store = Engine.open(disk, OPTIONS.segmentLength(256 << 20), INLINE)) {
             store.put(key(0), new byte[100]);
             Batch batch = new Batch();
             for (int i = 1; i <= 4; i++) {
@@ -273,7 +275,7 @@ class SegmentPreallocatorTest {
     @Tag("long")
     @Test
     void largeBatchesShareASegmentInALargeStore() {
-        try (Stave store = Engine.open(disk, OPTIONS.segmentLength(256 << 20), true)) {
+        try (Stave store = Engine.open(disk, OPTIONS.segmentLength(256 << 20), INLINE)) {
             byte[] value = new byte[1 << 20];
             for (int i = 0; i < 100; i++) {
                 store.apply(new Batch().put(key(i / 2), value)); // with garbage, or segments would be longer anyway
@@ -291,7 +293,7 @@ class SegmentPreallocatorTest {
     /** If the four fsyncs take longer than filling half a segment, they get a whole segment's time. */
     @Test
     void preallocationStartsEarlierAfterWritersWaited() throws Exception {
-        try (Stave store = Engine.open(directory, OPTIONS.durability(Durability.OS), false)) {
+        try (Stave store = Engine.open(directory, OPTIONS.durability(Durability.OS), THREADED)) {
             waitForTheSecond(store);
             store.put(key(5), new byte[10]);
             Background.await(() -> disk(3));
@@ -302,7 +304,7 @@ class SegmentPreallocatorTest {
     /** An empty segment may be dropped, which would leave its preallocated successor without a predecessor. */
     @Test
     void noSegmentIsPreallocatedAfterAnEmptyOne() throws Exception {
-        Stave store = Engine.open(directory, OPTIONS.durability(Durability.OS), false);
+        Stave store = Engine.open(directory, OPTIONS.durability(Durability.OS), THREADED);
         waitForTheSecond(store);
         store.put(key(4), new byte[10]); // garbage makes the second segment eligible for a merge
         Background.await(() -> disk(3));
@@ -354,7 +356,7 @@ class SegmentPreallocatorTest {
 
     @Test
     void failedBackgroundFsyncIsReportedNoLaterThanClose() {
-        Stave store = Engine.open(directory, OPTIONS.durability(Durability.OS), true);
+        Stave store = Engine.open(directory, OPTIONS.durability(Durability.OS), INLINE);
         put(store, 1, 3);
         directory.fail(
                 FileOp.FORCE, SECOND::equals, new ForceFailedException(SECOND, new IOException("Input/output error")));

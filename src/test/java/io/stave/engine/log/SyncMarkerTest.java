@@ -1,5 +1,7 @@
 package io.stave.engine.log;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.NEVER_IDLE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -12,7 +14,6 @@ import io.stave.Options;
 import io.stave.Stave;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
-import io.stave.engine.StoreInternals;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Operation;
 import io.stave.engine.io.SimulatedDirectory;
@@ -22,7 +23,6 @@ import io.stave.engine.support.GateDirectory.Gate;
 import io.stave.engine.support.QuietLog;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -41,12 +41,7 @@ class SyncMarkerTest {
 
     private final SimulatedDirectory files = new SimulatedDirectory();
     private final GateDirectory directory = new GateDirectory(files);
-    private final Stave store = Engine.open(directory, OPTIONS, false);
-
-    @BeforeEach
-    void disableIdleSyncMarkers() {
-        StoreInternals.periodicSync(store).neverIdle();
-    }
+    private final Stave store = Engine.open(directory, OPTIONS, NEVER_IDLE);
 
     private static byte[] key(int i) {
         return new byte[] {(byte) i};
@@ -59,7 +54,7 @@ class SyncMarkerTest {
     }
 
     private static Stave open(SimulatedDirectory directory) {
-        return Engine.open(directory, OPTIONS, true);
+        return Engine.open(directory, OPTIONS, INLINE);
     }
 
     /** An fsync does not cover what is appended while it runs. */

@@ -1,6 +1,8 @@
 package io.stave.engine.log;
 
 import static io.stave.engine.io.SyncInterval.MIN_BYTES;
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -56,7 +58,7 @@ class WriteBackTest {
     void completedBlocksAreWrittenBack() throws IOException {
         GateDirectory directory = new GateDirectory(RealDirectory.open(path));
         List<Long> ends = writtenBack(directory);
-        try (Stave store = Engine.open(directory, UNSYNCED, true)) {
+        try (Stave store = Engine.open(directory, UNSYNCED, INLINE)) {
             append(store);
             assertEquals(List.of(2L * PageCache.BLOCK), ends);
         }
@@ -66,7 +68,7 @@ class WriteBackTest {
     void syncedWritesNeedNoWriteBack() throws IOException {
         GateDirectory directory = new GateDirectory(RealDirectory.open(path));
         List<Long> ends = writtenBack(directory);
-        try (Stave store = Engine.open(directory, Options.defaults(), true)) {
+        try (Stave store = Engine.open(directory, Options.defaults(), INLINE)) {
             append(store);
             assertEquals(List.of(), ends);
         }
@@ -81,7 +83,7 @@ class WriteBackTest {
                 throw new ForceFailedException(name, new IOException("Input/output error"));
             }
         });
-        Stave store = Engine.open(directory, UNSYNCED, false);
+        Stave store = Engine.open(directory, UNSYNCED, THREADED);
         try {
             append(store);
             assertTrue(reached.join());

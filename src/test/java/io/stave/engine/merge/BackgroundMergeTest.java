@@ -1,5 +1,6 @@
 package io.stave.engine.merge;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -55,7 +56,7 @@ class BackgroundMergeTest {
     private final Map<Integer, byte[]> expected = new HashMap<>();
 
     private static Stave open(SimulatedDirectory directory, MergePolicy policy) {
-        return Engine.open(directory, OPTIONS.mergePolicy(policy), true);
+        return Engine.open(directory, OPTIONS.mergePolicy(policy), INLINE);
     }
 
     private static byte[] key(int i) {
@@ -345,7 +346,7 @@ class BackgroundMergeTest {
     }
 
     private Stave halfDead(io.stave.engine.io.StoreDirectory where) {
-        Stave store = Engine.open(where, OPTIONS.mergePolicy(LOW_DEAD_RATIO), true);
+        Stave store = Engine.open(where, OPTIONS.mergePolicy(LOW_DEAD_RATIO), INLINE);
         for (int i = 0; i < 400; i++) {
             put(store, i, i, 500);
         }

@@ -1,5 +1,7 @@
 package io.stave.engine.merge;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -52,7 +54,7 @@ class BackgroundMergeThreadTest {
     private final GateDirectory directory = new GateDirectory(files);
 
     private Stave open(Options options) {
-        return Engine.open(directory, options, false);
+        return Engine.open(directory, options, THREADED);
     }
 
     private static byte[] key(int i) {
@@ -123,7 +125,7 @@ class BackgroundMergeThreadTest {
         assertHolds(store, 3000);
         store.close();
         assertEquals(List.of(), files.leaks());
-        try (Stave reopened = Engine.open(files.afterCrash(CrashState.syncedOnly()), OPTIONS, true)) {
+        try (Stave reopened = Engine.open(files.afterCrash(CrashState.syncedOnly()), OPTIONS, INLINE)) {
             assertHolds(reopened, 3000);
         }
     }
@@ -154,7 +156,7 @@ class BackgroundMergeThreadTest {
                 put(store, i);
             }
         }
-        try (Stave store = Engine.open(files.afterCrash(CrashState.everything()), OPTIONS, false)) {
+        try (Stave store = Engine.open(files.afterCrash(CrashState.everything()), OPTIONS, THREADED)) {
             Background.await(() -> dead(store) < 0.2);
             assertHolds(store, 1000);
         }
@@ -176,7 +178,7 @@ class BackgroundMergeThreadTest {
         try (Stave store = open(OPTIONS)) {
             put(store, 0);
         }
-        try (Stave store = Engine.open(files.afterCrash(CrashState.everything()), OPTIONS, false)) {
+        try (Stave store = Engine.open(files.afterCrash(CrashState.everything()), OPTIONS, THREADED)) {
             assertHolds(store, 1);
             assertFalse(merging());
         }
@@ -212,7 +214,7 @@ class BackgroundMergeThreadTest {
         closing.join();
         assertFalse(merging());
         assertEquals(List.of(), files.leaks());
-        try (Stave reopened = Engine.open(files.afterCrash(CrashState.syncedOnly()), OPTIONS, true)) {
+        try (Stave reopened = Engine.open(files.afterCrash(CrashState.syncedOnly()), OPTIONS, INLINE)) {
             assertTrue(reopened.recoveryReport().clean());
             for (int i = 0; i < puts; i += PUTS_PER_PERMANENT_KEY) {
                 assertArrayEquals(Keys.value(i, 500), reopened.get(permanentKey(i)), "living " + i);

@@ -1,5 +1,6 @@
 package io.stave.engine.merge;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -43,7 +44,7 @@ class CompressionCostTest extends CompressedStores {
     private Stave open(Options options) {
         directory = directory.afterCrash(CrashState.everything());
         directory.capacity(capacity);
-        return Engine.open(directory, options, true);
+        return Engine.open(directory, options, INLINE);
     }
 
     private static long size(Stave store) {
@@ -91,10 +92,11 @@ class CompressionCostTest extends CompressedStores {
     void smallSegmentsOfDifferentKindsAreLeftAloneUntilTheyHaveGarbage() {
         createKinds(12);
         try (Stave store = open(AUTOMATIC.segmentLength(256 << 10))) {
-            int operations = directory.operations();
+            List<SegmentStats> segments = store.stats().segments();
             long before = size(store);
             settle(store);
-            assertEquals(operations, directory.operations());
+            assertEquals(segments, store.stats().segments());
+            assertEquals(0, store.stats().merges().bytesWritten());
             List.copyOf(expected.keySet()).forEach(key -> delete(store, key));
             settle(store);
             assertTrue(size(store) < before / 2, size(store) + " of " + before);
@@ -214,7 +216,7 @@ class CompressionCostTest extends CompressedStores {
         }
         directory = directory.afterCrash(CrashState.everything());
         GateDirectory gate = new GateDirectory(directory);
-        try (Stave store = Engine.open(gate, ZSTD, true)) {
+        try (Stave store = Engine.open(gate, ZSTD, INLINE)) {
             AtomicBoolean deleted = new AtomicBoolean();
             gate.rule((operation, name, position, length) -> {
                 if (operation == GateDirectory.FileOp.CREATE
@@ -279,7 +281,7 @@ class CompressionCostTest extends CompressedStores {
         GateDirectory full = new GateDirectory(directory);
         full.total(capacity);
         directory.fillDisk();
-        try (Stave store = Engine.open(full, ZSTD, true)) {
+        try (Stave store = Engine.open(full, ZSTD, INLINE)) {
             delete(store, "key1");
             assertContents(store);
         }

@@ -1,5 +1,7 @@
 package io.stave.engine.merge;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
@@ -36,7 +38,7 @@ class CompressionMergeTest extends CompressedStores {
 
     private Stave open(Options options) {
         directory = directory.afterCrash(CrashState.everything());
-        return Engine.open(directory, options, true);
+        return Engine.open(directory, options, INLINE);
     }
 
     private void createCompressed() {
@@ -155,7 +157,7 @@ class CompressionMergeTest extends CompressedStores {
             checks.incrementAndGet();
             return result;
         });
-        try (Stave store = Engine.open(directory.afterCrash(CrashState.everything()), options, false)) {
+        try (Stave store = Engine.open(directory.afterCrash(CrashState.everything()), options, THREADED)) {
             long before = store.stats().space().liveBytes();
             Background.await(() -> checks.get() > 2); // the merge thread has planned its first pass
             ready.set(true);

@@ -1,5 +1,6 @@
 package io.stave.engine.merge;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
@@ -48,7 +49,7 @@ class DeadSegmentTest {
 
     @Test
     void neitherTheSegmentNorItsHintIsNeeded() throws IOException {
-        try (Stave store = Engine.open(disk, options, true)) {
+        try (Stave store = Engine.open(disk, options, INLINE)) {
             List<Long> dead = expiredSegment(store);
             disk.delete(HintFile.name(dead.get(0)));
             disk.flip(SegmentNames.segment(dead.get(0)), 200);
@@ -63,18 +64,18 @@ class DeadSegmentTest {
 
     @Test
     void olderValueStaysHidden() {
-        try (Stave store = Engine.open(disk, options, true)) {
+        try (Stave store = Engine.open(disk, options, INLINE)) {
             store.put(KEY, WHOLE_SEGMENT);
             store.merge(expiredSegment(store));
         }
-        try (Stave store = Engine.open(disk.afterCrash(CrashState.syncedOnly()), options, true)) {
+        try (Stave store = Engine.open(disk.afterCrash(CrashState.syncedOnly()), options, INLINE)) {
             assertNull(store.get(KEY));
         }
     }
 
     @Test
     void followersKeepTheirDeletes() {
-        try (Stave store = Engine.open(disk, options.keepChanges(Duration.ofDays(1)), true)) {
+        try (Stave store = Engine.open(disk, options.keepChanges(Duration.ofDays(1)), INLINE)) {
             assertEquals(1, store.merge(expiredSegment(store)).tombstonesKept());
             assertEquals(0, store.changes(new byte[0]).since());
         }

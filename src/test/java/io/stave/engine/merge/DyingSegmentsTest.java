@@ -13,15 +13,13 @@ import io.stave.Stave;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
-import io.stave.engine.common.EngineSettings;
-import io.stave.engine.common.IndexSettings;
-import io.stave.engine.common.Scheduler;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.SimulatedProcess;
 import io.stave.engine.segments.Truncations;
 import io.stave.engine.support.QuietLog;
 import io.stave.engine.support.TestClock;
 import io.stave.engine.support.TestNanoClock;
+import io.stave.engine.support.TestSettings;
 import java.time.Duration;
 import java.util.Random;
 import java.util.function.LongSupplier;
@@ -49,10 +47,7 @@ class DyingSegmentsTest {
     private double maxGarbage;
 
     private Stave open() {
-        return Engine.open(
-                new SimulatedProcess(disk),
-                options,
-                new EngineSettings(Scheduler.INLINE, Long.MAX_VALUE, elapsed, IndexSettings.EAGER));
+        return Engine.open(new SimulatedProcess(disk), options, TestSettings.inline(elapsed));
     }
 
     /** A lifetime of 0 never ends. */

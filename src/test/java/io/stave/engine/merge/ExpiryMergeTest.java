@@ -1,5 +1,6 @@
 package io.stave.engine.merge;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -44,7 +45,7 @@ class ExpiryMergeTest {
     private final TestClock clock = new TestClock(START);
     private Options options = Options.defaults().segmentLength(4096).clock(clock);
     private SimulatedDirectory directory = new SimulatedDirectory();
-    private Stave store = Engine.open(directory, options, true);
+    private Stave store = Engine.open(directory, options, INLINE);
 
     @BeforeAll
     static void silenceLogging() {
@@ -67,7 +68,7 @@ class ExpiryMergeTest {
 
     private void powerCut() {
         directory = directory.crash(CrashState.syncedOnly());
-        store = Engine.open(directory, options, true);
+        store = Engine.open(directory, options, INLINE);
     }
 
     /** Puts an old value of "k" in segment 1 and a newer, expiring one in segment 3. Segments 2 and 4 are filler. */
@@ -256,7 +257,7 @@ class ExpiryMergeTest {
         fill("f1");
         store.close();
         directory = directory.crash(CrashState.syncedOnly());
-        store = Engine.open(directory, options, true);
+        store = Engine.open(directory, options, INLINE);
         assertEquals(List.of(), tombstoneBytes());
         MergeReport report = store.merge();
         assertEquals(0, report.tombstonesKept());
@@ -314,7 +315,7 @@ class ExpiryMergeTest {
         InstantSource tickingClock = () -> Instant.ofEpochMilli(asked.getAndIncrement() == 0 ? START : START + 1000);
         store.close();
         directory = directory.afterCrash(CrashState.syncedOnly());
-        store = Engine.open(directory, options.clock(tickingClock), true);
+        store = Engine.open(directory, options.clock(tickingClock), INLINE);
         asked.set(0);
     }
 
@@ -390,7 +391,7 @@ class ExpiryMergeTest {
         store.close();
         directory = directory.afterCrash(CrashState.syncedOnly());
         GateDirectory gated = new GateDirectory(directory);
-        store = Engine.open(gated, options, true);
+        store = Engine.open(gated, options, INLINE);
         clock.advance(1000);
         boolean[] put = {false};
         gated.rule((act, name, position, length) -> {
@@ -415,13 +416,13 @@ class ExpiryMergeTest {
                 directory = new SimulatedDirectory();
                 clock.set(START);
                 store.close();
-                store = Engine.open(directory, options, true);
+                store = Engine.open(directory, options, INLINE);
                 hideAnOldValue();
                 store.put(key("f1"), OLD);
                 store.close();
                 SimulatedDirectory recording =
                         directory.afterCrash(CrashState.everything()).keepHistory();
-                store = Engine.open(recording, options, true);
+                store = Engine.open(recording, options, INLINE);
                 clock.set(START + 1000);
                 if (sweptLongBefore) {
                     store.planMerge();
@@ -442,7 +443,7 @@ class ExpiryMergeTest {
                     List.of(CrashState.syncedOnly(), CrashState.everything(), CrashState.random(tried))) {
                 for (long time : new long[] {START, START + 1000}) {
                     clock.set(time);
-                    try (Stave recovered = Engine.open(replay.afterCrash(state), options, true)) {
+                    try (Stave recovered = Engine.open(replay.afterCrash(state), options, INLINE)) {
                         byte[] found = recovered.get(key("k"));
                         assertTrue(
                                 found == null || (found.length == NEW.length && time == START),
@@ -473,7 +474,7 @@ class ExpiryMergeTest {
         }
         clock.set(START);
         for (SimulatedDirectory found : List.of(hinted, scanned)) {
-            try (Stave reopened = Engine.open(found, options, true)) {
+            try (Stave reopened = Engine.open(found, options, INLINE)) {
                 assertEquals(found == hinted ? 0 : 4, reopened.recoveryReport().segmentsScanned());
                 assertNull(reopened.get(key("k")));
                 assertEquals(outputs, List.of(reopened.stats().segments().get(3).id()));

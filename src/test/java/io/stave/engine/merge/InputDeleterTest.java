@@ -1,5 +1,6 @@
 package io.stave.engine.merge;
 
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -63,7 +64,7 @@ class InputDeleterTest {
                 deleted.incrementAndGet();
             }
         });
-        try (Stave store = Engine.open(directory, options, false)) {
+        try (Stave store = Engine.open(directory, options, THREADED)) {
             try {
                 while (merges.get() < 4 && !Thread.currentThread().isInterrupted()) {
                     store.put(new byte[] {1}, new byte[1000]);

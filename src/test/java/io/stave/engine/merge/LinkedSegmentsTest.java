@@ -1,5 +1,6 @@
 package io.stave.engine.merge;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -56,13 +57,13 @@ class LinkedSegmentsTest {
     /** Opens a store that takes half of the volume, and links to its files. */
     private Stave openWithLinks(MergePolicy policy) throws IOException {
         Options options = Options.defaults().durability(Durability.OS).mergePolicy(policy);
-        try (Stave store = Engine.open(smallDirectory(), options, true)) {
+        try (Stave store = Engine.open(smallDirectory(), options, INLINE)) {
             for (int i = 0; i < KEYS; i++) {
                 store.put(key(i), VALUE);
             }
         }
         link();
-        return Engine.open(smallDirectory(), options, true);
+        return Engine.open(smallDirectory(), options, INLINE);
     }
 
     /** A real directory whose free space is what the files leave of {@link #VOLUME}. */
@@ -194,7 +195,7 @@ class LinkedSegmentsTest {
             assertTrue(reader.stats().space().linkedBytes() > KEYS * VALUE.length);
         }
         GateDirectory directory = new GateDirectory(RealDirectory.open(volume.resolve("store")));
-        try (Stave store = Engine.open(directory, Options.defaults(), true)) {
+        try (Stave store = Engine.open(directory, Options.defaults(), INLINE)) {
             store.put(key(0), VALUE);
             var full = directory.fail(
                     GateDirectory.FileOp.WRITE, GateDirectory::segment, new NoSpaceException("segment", "full"));

@@ -1,5 +1,6 @@
 package io.stave.engine.merge;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -119,7 +120,7 @@ class MergeBatchesTest extends MergeStores {
     /** Every segment ends with a retained tombstone of the same key. */
     @Test
     void hintListsAKeyOnceAlthoughTwoBatchesKeepItsTombstones() throws IOException, BadHintException {
-        try (Stave store = Engine.open(files, OPTIONS.keepChanges(Duration.ofDays(1)), true)) {
+        try (Stave store = Engine.open(files, OPTIONS.keepChanges(Duration.ofDays(1)), INLINE)) {
             for (int key = 0; key < KEYS; key++) {
                 versions.put(key, store.put(key(key), new byte[0]));
                 store.put(key("k"), new byte[key % 7 * 40]);
@@ -135,7 +136,7 @@ class MergeBatchesTest extends MergeStores {
     @ParameterizedTest
     @ValueSource(strings = {"nothing", ".hint", ""})
     void keydirIsRepointedWhicheverFilesCannotBeOpened(String suffix) {
-        Stave store = fill(Engine.open(directory, OPTIONS, true), 10);
+        Stave store = fill(Engine.open(directory, OPTIONS, INLINE), 10);
         store.put(key("last"), new byte[4000]);
         List<String> opened = new ArrayList<>();
         boolean[] committed = new boolean[1];

@@ -1,5 +1,7 @@
 package io.stave.engine.merge;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.THREADED;
 import static java.util.function.Predicate.not;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -100,7 +102,7 @@ class MergeFailureTest extends MergeStores {
     void mergeMarksOnlySyncedDataAsSynced() {
         SimulatedDirectory directory = several();
         GateDirectory gated = new GateDirectory(directory);
-        Stave store = Engine.open(gated, OPTIONS, true);
+        Stave store = Engine.open(gated, OPTIONS, INLINE);
         store.put(key("active"), new byte[10]);
         Map<Integer, ModelValue> expected = Keys.contents(store);
         List<Long> segments = ids(store).subList(0, 3);
@@ -127,7 +129,7 @@ class MergeFailureTest extends MergeStores {
     void supersedingWritesAreSyncedBeforeInputsAreDeleted() {
         SimulatedDirectory directory = new SimulatedDirectory();
         GateDirectory gated = new GateDirectory(directory);
-        Stave store = Engine.open(gated, OPTIONS, true);
+        Stave store = Engine.open(gated, OPTIONS, INLINE);
         for (int i = 0; i < 12; i++) {
             store.put(Keys.key(i), Keys.value(i, 900));
         }
@@ -158,7 +160,7 @@ class MergeFailureTest extends MergeStores {
         GateDirectory gated = new GateDirectory(several());
         AtomicBoolean forced = new AtomicBoolean();
         AtomicBoolean early = new AtomicBoolean();
-        try (Stave store = Engine.open(gated, OPTIONS.durability(Durability.OS), false)) {
+        try (Stave store = Engine.open(gated, OPTIONS.durability(Durability.OS), THREADED)) {
             List<Long> segments = ids(store).subList(0, 3);
             store.put(key("active"), new byte[10]);
             String active = store.stats().segments().get(ids(store).size() - 1).fileName();
@@ -193,7 +195,7 @@ class MergeFailureTest extends MergeStores {
     @Test
     void everyKeyIsReadableThroughoutAMerge() {
         GateDirectory gated = new GateDirectory(several());
-        Stave store = Engine.open(gated, OPTIONS, true);
+        Stave store = Engine.open(gated, OPTIONS, INLINE);
         Map<Integer, ModelValue> expected = Keys.contents(store);
         int[] looks = new int[1];
         boolean[] looking = new boolean[1];
@@ -295,7 +297,7 @@ class MergeFailureTest extends MergeStores {
     void failedWriteOfAnOutputChangesNothing() throws IOException {
         SimulatedDirectory files = several();
         GateDirectory directory = new GateDirectory(files);
-        Stave store = Engine.open(directory, OPTIONS, true);
+        Stave store = Engine.open(directory, OPTIONS, INLINE);
         Map<Integer, ModelValue> expected = Keys.contents(store);
         List<String> names = files.list();
         GateDirectory.Rule rule = directory.fail(
@@ -315,7 +317,7 @@ class MergeFailureTest extends MergeStores {
     void unreadableInputIsReportedAndOthersAreMerged() {
         SimulatedDirectory files = several();
         GateDirectory directory = new GateDirectory(files);
-        Stave store = Engine.open(directory, OPTIONS, true);
+        Stave store = Engine.open(directory, OPTIONS, INLINE);
         Map<Integer, ModelValue> contents = Keys.contents(store);
         GateDirectory.Rule rule = directory.fail(
                 GateDirectory.FileOp.READ,
@@ -337,7 +339,7 @@ class MergeFailureTest extends MergeStores {
     void mergeChangesNothingIfItsOutputCannotBeMapped() {
         SimulatedDirectory files = several();
         GateDirectory directory = new GateDirectory(files);
-        Stave store = Engine.open(directory, OPTIONS, true);
+        Stave store = Engine.open(directory, OPTIONS, INLINE);
         List<Long> before = ids(store);
         Map<Integer, ModelValue> contents = Keys.contents(store);
         GateDirectory.Rule rule =
@@ -357,7 +359,7 @@ class MergeFailureTest extends MergeStores {
     void failedFsyncOfMergeOutputStopsTheStore() {
         SimulatedDirectory files = new SimulatedDirectory();
         GateDirectory directory = new GateDirectory(files);
-        Stave store = Engine.open(directory, OPTIONS, true);
+        Stave store = Engine.open(directory, OPTIONS, INLINE);
         // A batch is stored in one segment.
         Batch batch = new Batch();
         for (int i = 0; i < 12; i++) {
@@ -385,7 +387,7 @@ class MergeFailureTest extends MergeStores {
     void closeAbortsRunningMergeAndLeavesDataUnchanged() throws Exception {
         SimulatedDirectory files = several();
         GateDirectory directory = new GateDirectory(files);
-        Stave store = Engine.open(directory, OPTIONS, false);
+        Stave store = Engine.open(directory, OPTIONS, THREADED);
         List<Long> before = ids(store);
         Map<Integer, ModelValue> contents = Keys.contents(store);
         CountDownLatch merging = new CountDownLatch(1);
@@ -428,7 +430,7 @@ class MergeFailureTest extends MergeStores {
     void putConcurrentWithMergeIsNotOverwritten() throws Exception {
         SimulatedDirectory files = several();
         GateDirectory directory = new GateDirectory(files);
-        Stave store = Engine.open(directory, OPTIONS, false);
+        Stave store = Engine.open(directory, OPTIONS, THREADED);
         store.put(Keys.key(0), Keys.value(70, 100));
         byte[] newest = Keys.value(77, 100);
         Thread merger = Thread.currentThread();

@@ -1,5 +1,6 @@
 package io.stave.engine.merge;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -51,7 +52,7 @@ class MergeJobTest extends MergeStores {
 
     @Test
     void segmentWithoutLivePutsIsNotRead() {
-        Stave store = Engine.open(directory, OPTIONS, true);
+        Stave store = Engine.open(directory, OPTIONS, INLINE);
         store.put(key("gone"), new byte[3980]);
         store.delete(key("gone")); // segment 2
         store.put(key("dead"), new byte[3000]);
@@ -103,7 +104,7 @@ class MergeJobTest extends MergeStores {
     /** The first blocks are intact, and their records must not be copied twice. */
     @Test
     void scanTakesOverFromAHintThatFailsHalfway() throws IOException {
-        try (Stave store = Engine.open(files, OPTIONS.segmentLength(1 << 20), true)) {
+        try (Stave store = Engine.open(files, OPTIONS.segmentLength(1 << 20), INLINE)) {
             for (int i = 0; i < 600; i++) {
                 store.put(key("key " + i % 500), Keys.value(i, 8));
             }
@@ -197,7 +198,7 @@ class MergeJobTest extends MergeStores {
 
     @Test
     void keydirIsRepointedFromMemory() {
-        Stave store = Engine.open(directory, OPTIONS, true);
+        Stave store = Engine.open(directory, OPTIONS, INLINE);
         for (int i = 0; i < 120; i++) {
             store.put(key("key " + i % 60), Keys.value(i, 150));
         }
@@ -224,7 +225,7 @@ class MergeJobTest extends MergeStores {
     void failedHintDoesNotFailTheMerge() throws IOException {
         SimulatedDirectory several = several();
         GateDirectory gated = new GateDirectory(several);
-        try (Stave store = Engine.open(gated, OPTIONS, true)) {
+        try (Stave store = Engine.open(gated, OPTIONS, INLINE)) {
             Map<Integer, ModelValue> expected = Keys.contents(store);
             gated.fail(FileOp.WRITE, name -> name.endsWith(".hint.tmp"), new IOException("Input/output error"));
             assertFalse(store.merge().outputs().isEmpty());

@@ -1,5 +1,6 @@
 package io.stave.engine.merge;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -28,7 +29,7 @@ class MergeMemoryTest extends MergeStores {
     void outOfMemoryAfterMergeCommitStopsStoreSafely() {
         SimulatedDirectory directory = new SimulatedDirectory();
         GateDirectory gated = new GateDirectory(directory);
-        Stave store = Engine.open(gated, OPTIONS, true);
+        Stave store = Engine.open(gated, OPTIONS, INLINE);
         store.put(key("gone"), Keys.value(1, 1500));
         store.put(key("dead"), Keys.value(2, 1500));
         store.put(key("dead"), Keys.value(3, 3000));

@@ -1,6 +1,7 @@
 package io.stave.engine.merge;
 
 import static io.stave.engine.io.SyncInterval.MIN_BYTES;
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -39,7 +40,7 @@ class MergeOutputTest {
         GateDirectory directory = new GateDirectory(RealDirectory.open(path));
         AtomicLong written = new AtomicLong();
         AtomicBoolean failed = new AtomicBoolean();
-        Stave store = Engine.open(directory, OPTIONS, false);
+        Stave store = Engine.open(directory, OPTIONS, THREADED);
         directory.rule((operation, name, position, length) -> {
             if (GateDirectory.segment(name) && operation == FileOp.WRITE) {
                 written.addAndGet(length);

@@ -1,5 +1,6 @@
 package io.stave.engine.merge;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -35,7 +36,7 @@ class MergeProgressTest extends MergeStores {
     void progressRisesInSmallStepsAndLeavesAShareForRepointing(int keys, int valueLength)
             throws IOException, ReflectiveOperationException {
         SimulatedDirectory directory = new SimulatedDirectory();
-        try (Stave store = Engine.open(directory, OPTIONS.segmentLength(256 << 10), true)) {
+        try (Stave store = Engine.open(directory, OPTIONS.segmentLength(256 << 10), INLINE)) {
             SplittableRandom random = new SplittableRandom(1);
             for (int written = 0; written < 2 * keys; written += 50) {
                 Batch batch = new Batch();

@@ -10,11 +10,9 @@ import io.stave.Stave;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
-import io.stave.engine.common.EngineSettings;
-import io.stave.engine.common.IndexSettings;
-import io.stave.engine.common.Scheduler;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.support.GateDirectory;
+import io.stave.engine.support.TestSettings;
 import io.stave.engine.support.VirtualTime;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -102,8 +100,7 @@ final class MergeSimulation implements AutoCloseable {
                 .segmentLength(768 << 10)
                 .durability(Durability.OS)
                 .mergePolicy(policy);
-        store = Engine.open(
-                directory, options, new EngineSettings(Scheduler.INLINE, Long.MAX_VALUE, time, IndexSettings.EAGER));
+        store = Engine.open(directory, options, TestSettings.inline(time));
         for (int key = 0; key < KEYS; key++) {
             store.put(key(key), value(0));
         }

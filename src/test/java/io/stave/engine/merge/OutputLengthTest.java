@@ -1,5 +1,6 @@
 package io.stave.engine.merge;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -28,7 +29,7 @@ class OutputLengthTest extends CompressedStores {
     Path path;
 
     private Stave open(Options options) throws IOException {
-        return Engine.open(RealDirectory.create(path), options, true);
+        return Engine.open(RealDirectory.create(path), options, INLINE);
     }
 
     @ParameterizedTest

@@ -1,5 +1,7 @@
 package io.stave.engine.merge;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -92,7 +94,7 @@ class ShortLivedProcessesTest {
 
     /** Inline stores load their keydir only when a call waits for it. */
     private Stave openWithoutLoading(Options options) throws IOException {
-        return Engine.open(RealDirectory.open(path), options, true);
+        return Engine.open(RealDirectory.open(path), options, INLINE);
     }
 
     private void createWithBlobAndImage() throws IOException {
@@ -128,10 +130,8 @@ class ShortLivedProcessesTest {
     @Test
     void deletedAndExpiredBlobsCountTowardsACatchUp() throws IOException {
         createWithBlobAndImage();
-        Files.write(
-                path.resolve(CatchUp.NAME),
-                ByteBuffer.allocate(9).order(ByteOrder.LITTLE_ENDIAN).putLong(1).array());
         for (byte run = 0; run <= CatchUp.MIN_PROCESSES; run++) {
+            Files.deleteIfExists(path.resolve(CatchUp.NAME)); // so that none of these catches up
             try (Stave store = openWithoutLoading(BLOBS)) {
                 store.delete(new byte[] {run});
                 store.put(
@@ -141,6 +141,9 @@ class ShortLivedProcessesTest {
             }
         }
         assertTrue(blobs() > CatchUp.MIN_PROCESSES);
+        Files.write(
+                path.resolve(CatchUp.NAME),
+                ByteBuffer.allocate(9).order(ByteOrder.LITTLE_ENDIAN).putLong(1).array());
 
         Stave.open(path, BLOBS).close();
 
@@ -210,7 +213,7 @@ class ShortLivedProcessesTest {
         GateDirectory files = new GateDirectory(RealDirectory.open(path));
         files.usable(1 << 20);
 
-        try (Stave store = Engine.open(files, OPTIONS, false)) {
+        try (Stave store = Engine.open(files, OPTIONS, THREADED)) {
             assertEquals(1, store.stats().segments().size());
         }
     }
@@ -222,7 +225,7 @@ class ShortLivedProcessesTest {
         GateDirectory files = new GateDirectory(RealDirectory.open(path));
         files.fail(FileOp.CREATE, GateDirectory::segment, new IOException("injected"));
 
-        try (Stave store = Engine.open(files, OPTIONS, false)) {
+        try (Stave store = Engine.open(files, OPTIONS, THREADED)) {
             assertEquals(10, store.get(KEY).length);
             assertTrue(store.health().describe().contains("injected"), store.health()::describe);
         }

@@ -1,5 +1,6 @@
 package io.stave.engine.merge;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -60,7 +61,7 @@ class SweeperTest {
 
     @BeforeEach
     void open() throws IOException {
-        components = StoreOpener.open(directory, options, EngineSettings.INLINE);
+        components = StoreOpener.open(directory, options, INLINE);
         closing = new StoreCloser(components);
     }
 
@@ -505,7 +506,7 @@ class SweeperTest {
     void expiriesThatAreCloseTogetherShareASweep() throws IOException {
         closing.close();
         files = new SimulatedDirectory();
-        components = StoreOpener.open(files, options.segmentLength(1 << 20), EngineSettings.INLINE);
+        components = StoreOpener.open(files, options.segmentLength(1 << 20), INLINE);
         closing = new StoreCloser(components);
         for (int i = 1; i <= 11; i++) {
             put("key " + i, 100_000, START + 10L * i);

@@ -1,5 +1,6 @@
 package io.stave.engine.merge;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -222,7 +223,7 @@ class TombstoneRuleTest {
     @Test
     void fullMergeOfManySegmentsLeavesOnlyNeededTombstones() {
         Options options = Options.defaults().mergePolicy(MergePolicy.manual()).segmentLength(4096);
-        try (Stave store = Engine.open(directory, options, true)) {
+        try (Stave store = Engine.open(directory, options, INLINE)) {
             for (int i = 0; i < 2000; i++) {
                 store.put(("document " + i).getBytes(StandardCharsets.UTF_8), new byte[100]);
             }

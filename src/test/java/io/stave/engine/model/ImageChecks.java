@@ -1,5 +1,6 @@
 package io.stave.engine.model;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -78,7 +79,7 @@ public final class ImageChecks {
         List<String> accounting = new ArrayList<>();
         Map<Integer, ModelValue> contents;
         RecoveryReport report;
-        try (Stave store = Engine.open(disk, options, true)) {
+        try (Stave store = Engine.open(disk, options, INLINE)) {
             contents = Keys.contents(store); // from the mapped tables
             report = store.recoveryReport();
             assertEquals(contents, Keys.contents(store), "after the tables were copied into memory");

@@ -1,5 +1,7 @@
 package io.stave.engine.model;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -69,7 +71,7 @@ class RunningStoreCrashTest {
                 .mergePolicy(MergePolicy.automatic().deadRatio(0.1));
         Writes writes = new Writes();
         AtomicBoolean over = new AtomicBoolean();
-        try (Stave store = Engine.open(slow, options, false)) {
+        try (Stave store = Engine.open(slow, options, THREADED)) {
             long writersSeed = random.nextLong();
             Background<Boolean> writer =
                     Background.start(() -> write(store, writes, new SplittableRandom(writersSeed), over));
@@ -159,7 +161,7 @@ class RunningStoreCrashTest {
     /** Recovers, and checks that the contents match some point in the history. */
     private static void verify(SimulatedDirectory left, Writes writes, int least) {
         int[] found = new int[KEYS];
-        try (Stave store = Engine.open(left, Options.defaults().mergePolicy(MergePolicy.manual()), true)) {
+        try (Stave store = Engine.open(left, Options.defaults().mergePolicy(MergePolicy.manual()), INLINE)) {
             for (int key = 0; key < KEYS; key++) {
                 byte[] value = store.get(key(key));
                 found[key] = value == null ? ABSENT : ByteBuffer.wrap(value).getInt();

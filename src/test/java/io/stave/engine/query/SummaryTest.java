@@ -1,5 +1,6 @@
 package io.stave.engine.query;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -61,7 +62,7 @@ class SummaryTest {
     }
 
     private void with(SimulatedDirectory directory, Consumer<Stave> action) {
-        try (Stave store = Engine.open(new SimulatedProcess(directory), options, true)) {
+        try (Stave store = Engine.open(new SimulatedProcess(directory), options, INLINE)) {
             action.accept(store);
         }
     }
@@ -210,7 +211,7 @@ class SummaryTest {
                 .mapToInt(operation -> files.count(operation, name -> name.endsWith(suffix)))
                 .sum();
         int before;
-        try (Stave store = Engine.open(files, options, true)) {
+        try (Stave store = Engine.open(files, options, INLINE)) {
             action.accept(store);
             before = accesses.getAsInt();
         }

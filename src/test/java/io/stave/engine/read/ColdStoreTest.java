@@ -1,5 +1,6 @@
 package io.stave.engine.read;
 
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -68,13 +69,13 @@ class ColdStoreTest {
                 .toPath();
         directory = new GateDirectory(RealDirectory.open(path));
         directory.resident(false);
-        store = Engine.open(directory, OPTIONS, false);
+        store = Engine.open(directory, OPTIONS, THREADED);
     }
 
     private ReadOnlyStave openReader() throws IOException {
         directory = new GateDirectory(ReadOnlyDirectory.open(path));
         directory.resident(false);
-        return ReadOnlyEngine.open(directory, OPTIONS, false);
+        return ReadOnlyEngine.open(directory, OPTIONS, THREADED);
     }
 
     @AfterEach

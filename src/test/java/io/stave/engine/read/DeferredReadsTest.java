@@ -1,5 +1,6 @@
 package io.stave.engine.read;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -35,7 +36,7 @@ class DeferredReadsTest {
     private final List<Runnable> queued = new ArrayList<>();
     private final GateDirectory directory = new GateDirectory(new SimulatedDirectory());
     private final Stave store = Engine.open(
-            directory, Options.defaults().mergePolicy(MergePolicy.manual()).clock(() -> now), true);
+            directory, Options.defaults().mergePolicy(MergePolicy.manual()).clock(() -> now), INLINE);
     private final NonBlockingReads reads = ((NonBlockingReads.Source) store).nonBlocking();
 
     @BeforeEach

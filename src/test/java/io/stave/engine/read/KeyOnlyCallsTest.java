@@ -1,5 +1,6 @@
 package io.stave.engine.read;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -61,7 +62,7 @@ class KeyOnlyCallsTest {
     /** Every segment read goes through the file, where it is counted. */
     @BeforeEach
     void fill() throws IOException {
-        try (Stave filled = Engine.open(RealDirectory.open(path), options, true)) {
+        try (Stave filled = Engine.open(RealDirectory.open(path), options, INLINE)) {
             for (int i = 0; i < KEYS; i++) {
                 filled.space("pages")
                         .put(
@@ -73,7 +74,7 @@ class KeyOnlyCallsTest {
         }
         directory = new GateDirectory(RealDirectory.open(path));
         directory.resident(false);
-        store = Engine.open(directory, options, true);
+        store = Engine.open(directory, options, INLINE);
         pages = store.space("pages");
         directory.rule((operation, name, position, length) -> {
             if (operation == FileOp.READ && GateDirectory.segment(name)) {

@@ -1,5 +1,6 @@
 package io.stave.engine.read;
 
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -67,7 +68,7 @@ class ReadAheadTest {
         }
         directory = new GateDirectory(RealDirectory.open(path));
         directory.resident(false);
-        store = Engine.open(directory, OPTIONS, false);
+        store = Engine.open(directory, OPTIONS, THREADED);
     }
 
     @AfterEach

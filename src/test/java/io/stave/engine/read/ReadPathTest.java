@@ -1,5 +1,6 @@
 package io.stave.engine.read;
 
+import static io.stave.engine.support.TestSettings.THREADED;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -59,7 +60,7 @@ class ReadPathTest {
     @BeforeEach
     void open() throws IOException {
         directory = new GateDirectory(RealDirectory.create(path));
-        store = Engine.open(directory, SMALL, false);
+        store = Engine.open(directory, SMALL, THREADED);
     }
 
     @AfterEach
@@ -345,7 +346,7 @@ class ReadPathTest {
     void readerKeepsTheOldMappingAfterARemap() throws Exception {
         close();
         directory = new GateDirectory(RealDirectory.create(path));
-        store = Engine.open(directory, SMALL.segmentLength(1 << 20), false);
+        store = Engine.open(directory, SMALL.segmentLength(1 << 20), THREADED);
         store.put(KEY, VALUE);
         String segment = store.stats().segments().get(0).fileName();
         GateDirectory.Gate gate = directory.hold(FileOp.TOUCH, GateDirectory::segment);
@@ -368,7 +369,7 @@ class ReadPathTest {
     void readersFindEverythingDuringRollsRemapsAndMerges() throws Exception {
         store.close();
         directory = new GateDirectory(RealDirectory.create(path));
-        store = Engine.open(directory, SMALL.segmentLength(256 * 1024), false);
+        store = Engine.open(directory, SMALL.segmentLength(256 * 1024), THREADED);
         AtomicBoolean stop = new AtomicBoolean();
         AtomicInteger reads = new AtomicInteger();
         int keys = 100;

@@ -1,5 +1,6 @@
 package io.stave.engine.read;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -17,7 +18,7 @@ class SegmentFileTest {
     /** The rest of the mapping is a hole. On tmpfs, reading that allocates a page, which fails if the disk is full. */
     @Test
     void readEndsWithTheLastRecordOfAnActiveSegment() throws IOException {
-        try (Stave store = Engine.open(new SimulatedDirectory(), Options.defaults(), true)) {
+        try (Stave store = Engine.open(new SimulatedDirectory(), Options.defaults(), INLINE)) {
             store.put(new byte[] {1}, new byte[] {2});
             ReadPath reads = ((Engine) store).transactions().reads();
             Segment active = reads.segments().get(0);

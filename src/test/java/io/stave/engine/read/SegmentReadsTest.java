@@ -1,5 +1,6 @@
 package io.stave.engine.read;
 
+import static io.stave.engine.support.TestSettings.THREADED;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -35,7 +36,7 @@ class SegmentReadsTest {
     @BeforeEach
     void fill() throws IOException {
         directory = new GateDirectory(RealDirectory.create(path));
-        store = Engine.open(directory, Options.defaults().durability(Durability.OS), false);
+        store = Engine.open(directory, Options.defaults().durability(Durability.OS), THREADED);
         for (int i = 0; i < KEYS; i++) {
             store.put(key(i), new byte[100]);
         }

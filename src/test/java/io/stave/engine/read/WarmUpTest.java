@@ -13,6 +13,7 @@ import io.stave.engine.Engine;
 import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.IndexSettings;
+import io.stave.engine.common.InlineScheduler;
 import io.stave.engine.common.Scheduler;
 import io.stave.engine.common.WarmUpQueue;
 import io.stave.engine.common.WarmUpSettings;
@@ -70,7 +71,7 @@ class WarmUpTest {
         try (Stave writer = Stave.open(path, OPTIONS)) {
             IntStream.range(0, 240).forEach(i -> writer.put(new byte[] {(byte) i}, new byte[1000]));
         }
-        open(OPTIONS, Scheduler.INLINE);
+        open(OPTIONS, InlineScheduler.INSTANCE);
     }
 
     @AfterEach
@@ -178,7 +179,7 @@ class WarmUpTest {
                     assertEquals(0, warmedBytes());
                     return true;
                 },
-                Scheduler.INLINE);
+                InlineScheduler.INSTANCE);
         assertEquals(length(1), warmedBytes());
     }
 
@@ -189,7 +190,7 @@ class WarmUpTest {
                     miss(1, MISSES);
                     return warmedBytes() > 0;
                 },
-                Scheduler.INLINE);
+                InlineScheduler.INSTANCE);
         assertEquals(length(1), warmedBytes());
     }
 
@@ -207,14 +208,14 @@ class WarmUpTest {
 
     @Test
     void optionTurnsItOff() throws IOException {
-        open(OPTIONS.warmUp(false), Scheduler.INLINE);
+        open(OPTIONS.warmUp(false), InlineScheduler.INSTANCE);
         miss(1, 3 * MISSES);
         assertEquals(0, warmedBytes());
     }
 
     @Test
     void batchedReadsOfAReadOnlyStoreStartItToo() throws IOException {
-        try (var reader = ReadOnlyEngine.open(coldDirectory(), OPTIONS, settings(Scheduler.INLINE))) {
+        try (var reader = ReadOnlyEngine.open(coldDirectory(), OPTIONS, settings(InlineScheduler.INSTANCE))) {
             for (int i = 0; i < MISSES; i++) {
                 assertEquals(2, reader.getAll(List.of(keyIn(1), keyIn(1))).size());
             }
@@ -257,7 +258,7 @@ class WarmUpTest {
         for (SegmentStats segment : store.stats().segments()) {
             hintBytes += Files.size(path.resolve(HintFile.name(segment.id())));
         }
-        try (var reader = ReadOnlyEngine.open(coldDirectory(), OPTIONS, settings(Scheduler.INLINE))) {
+        try (var reader = ReadOnlyEngine.open(coldDirectory(), OPTIONS, settings(InlineScheduler.INSTANCE))) {
             spare = hintBytes / 2;
             scan(reader, MISSES);
             assertEquals(0, reader.stats().operations().warmUpBytes());
@@ -272,7 +273,7 @@ class WarmUpTest {
 
     @Test
     void roundOfHintsPausesWhileGetsMiss() throws IOException {
-        try (var reader = ReadOnlyEngine.open(coldDirectory(), OPTIONS, settings(Scheduler.INLINE))) {
+        try (var reader = ReadOnlyEngine.open(coldDirectory(), OPTIONS, settings(InlineScheduler.INSTANCE))) {
             List<String> hints = new ArrayList<>();
             directory.rule((operation, name, position, length) -> {
                 if (operation == FileOp.READ && name.endsWith(".hint") && queue.isRunning()) {

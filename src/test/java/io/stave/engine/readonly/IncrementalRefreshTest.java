@@ -1,5 +1,6 @@
 package io.stave.engine.readonly;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -26,7 +27,6 @@ import io.stave.TestDepth;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
 import io.stave.engine.ReadOnlyEngine;
-import io.stave.engine.common.EngineSettings;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.ReadOnlyDirectory;
 import io.stave.engine.io.SimulatedDirectory;
@@ -91,15 +91,15 @@ class IncrementalRefreshTest {
         Random random = new Random(seed);
         SimulatedDirectory disk = new SimulatedDirectory();
         SimulatedProcess process = new SimulatedProcess(disk);
-        Stave writer = Engine.open(process, options, true);
+        Stave writer = Engine.open(process, options, INLINE);
         GateDirectory files = new GateDirectory(new SimulatedProcess(disk));
         if (seed % 4 == 3) {
             files.fail(FileOp.OPEN, name -> name.endsWith(".hint"), new IOException("unreadable"));
         }
         write(writer, random);
-        SecondaryStore store = SecondaryStore.open(files, options, EngineSettings.INLINE);
+        SecondaryStore store = SecondaryStore.open(files, options, INLINE);
         KeyDirectory keydir = store.view().keydir();
-        try (ReadOnlyStave reader = ReadOnlyEngine.open(files, options, true)) {
+        try (ReadOnlyStave reader = ReadOnlyEngine.open(files, options, INLINE)) {
             for (int step = 0; step < 150; step++) {
                 int choice = random.nextInt(20);
                 if (choice < 9) {
@@ -115,12 +115,12 @@ class IncrementalRefreshTest {
                     }
                     process.kill();
                     process = new SimulatedProcess(disk);
-                    writer = Engine.open(process, options, true);
+                    writer = Engine.open(process, options, INLINE);
                 } else {
                     store.refresh();
                     assertSame(keydir, store.view().keydir(), "step " + step);
                     reader.refresh();
-                    try (ReadOnlyStave fresh = ReadOnlyEngine.open(new SimulatedProcess(disk), options, true)) {
+                    try (ReadOnlyStave fresh = ReadOnlyEngine.open(new SimulatedProcess(disk), options, INLINE)) {
                         assertIterableEquals(state(fresh), state(reader), "step " + step);
                         assertEquals(fresh.version(), reader.version());
                         assertIterableEquals(feed(fresh), feed(reader), "step " + step);
@@ -146,14 +146,14 @@ class IncrementalRefreshTest {
         Random random = new Random(seed * 0x9E37_79B9L);
         SimulatedDirectory disk = new SimulatedDirectory();
         List<SimulatedDirectory> copies = new ArrayList<>();
-        Engine.open(new SimulatedProcess(disk), options, true).close();
+        Engine.open(new SimulatedProcess(disk), options, INLINE).close();
         GateDirectory files = new GateDirectory(new SimulatedProcess(disk));
-        try (ReadOnlyStave reader = ReadOnlyEngine.open(files, options, true)) {
+        try (ReadOnlyStave reader = ReadOnlyEngine.open(files, options, INLINE)) {
             Follower follower = new Follower(reader);
             for (int open = 0; open < 8; open++) {
                 millis.incrementAndGet(); // an inline store derives its epoch from the time
                 SimulatedProcess process = new SimulatedProcess(disk);
-                Stave writer = Engine.open(process, options, true);
+                Stave writer = Engine.open(process, options, INLINE);
                 for (int step = random.nextInt(5); step > 0; step--) {
                     change(writer, random);
                     if (random.nextBoolean()) {
@@ -205,7 +205,7 @@ class IncrementalRefreshTest {
 
     private void assertRefreshes(ReadOnlyStave reader, SimulatedDirectory disk) {
         reader.refresh();
-        try (ReadOnlyStave fresh = ReadOnlyEngine.open(new SimulatedProcess(disk), options, true)) {
+        try (ReadOnlyStave fresh = ReadOnlyEngine.open(new SimulatedProcess(disk), options, INLINE)) {
             assertIterableEquals(state(fresh), state(reader));
             assertEquals(fresh.version(), reader.version());
             assertIterableEquals(feed(fresh), feed(reader));
@@ -339,7 +339,7 @@ class IncrementalRefreshTest {
             writer.apply(batch);
         }
         GateDirectory files = new GateDirectory(ReadOnlyDirectory.open(path));
-        try (ReadOnlyStave reader = ReadOnlyEngine.open(files, large, true)) {
+        try (ReadOnlyStave reader = ReadOnlyEngine.open(files, large, INLINE)) {
             int mappings = files.mappings();
             try (Stave writer = Stave.open(path, large)) {
                 writer.delete(key(7));

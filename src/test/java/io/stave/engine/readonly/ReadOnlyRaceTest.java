@@ -1,5 +1,6 @@
 package io.stave.engine.readonly;
 
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -112,7 +113,7 @@ class ReadOnlyRaceTest {
         write(0, 50);
         markSynced();
         meanwhile(writer::merge);
-        try (ReadOnlyStave reader = ReadOnlyEngine.open(files, OPTIONS, false)) {
+        try (ReadOnlyStave reader = ReadOnlyEngine.open(files, OPTIONS, THREADED)) {
             assertHolds(50, reader);
         }
         assertEquals(0, files.mappings(), "the mappings of the first attempt were released");
@@ -122,7 +123,7 @@ class ReadOnlyRaceTest {
     void refreshSucceedsDuringAConcurrentMerge() {
         write(0, 50);
         markSynced();
-        try (ReadOnlyStave reader = ReadOnlyEngine.open(files, OPTIONS, false)) {
+        try (ReadOnlyStave reader = ReadOnlyEngine.open(files, OPTIONS, THREADED)) {
             write(50, 90);
             markSynced();
             meanwhile(writer::merge);
@@ -144,7 +145,7 @@ class ReadOnlyRaceTest {
                 Background.await(this::mergeInputsAreDeleted);
             }
         });
-        try (ReadOnlyStave reader = ReadOnlyEngine.open(files, OPTIONS, false)) {
+        try (ReadOnlyStave reader = ReadOnlyEngine.open(files, OPTIONS, THREADED)) {
             assertTrue(done.get());
             assertHolds(50, reader);
             assertTrue(reader.recoveryReport().segmentsScanned() > 2, "the hints were gone");
@@ -173,7 +174,7 @@ class ReadOnlyRaceTest {
                 throw new NoSuchFileException(path.resolve(name).toString());
             }
         });
-        StoreIOException e = assertThrows(StoreIOException.class, () -> ReadOnlyEngine.open(files, OPTIONS, false));
+        StoreIOException e = assertThrows(StoreIOException.class, () -> ReadOnlyEngine.open(files, OPTIONS, THREADED));
         assertTrue(e.getMessage().contains("merges replaced segments"), e.getMessage());
         assertEquals(100, generations.get());
         assertEquals(0, files.mappings());
@@ -193,7 +194,7 @@ class ReadOnlyRaceTest {
         String missing = "0000000000000002.seg";
         Files.delete(path.resolve(missing));
         CorruptionException e =
-                assertThrows(CorruptionException.class, () -> ReadOnlyEngine.open(files, OPTIONS, false));
+                assertThrows(CorruptionException.class, () -> ReadOnlyEngine.open(files, OPTIONS, THREADED));
         assertEquals(missing, e.file());
     }
 
@@ -274,7 +275,7 @@ class ReadOnlyRaceTest {
     void readErrorDuringRefreshKeepsThePreviousView() {
         write(0, 50);
         markSynced();
-        try (ReadOnlyStave reader = ReadOnlyEngine.open(files, OPTIONS, false)) {
+        try (ReadOnlyStave reader = ReadOnlyEngine.open(files, OPTIONS, THREADED)) {
             int mapped = files.mappings();
             write(50, 90);
             markSynced();
@@ -296,7 +297,7 @@ class ReadOnlyRaceTest {
     void refreshExposesNewKeysEvenIfKeydirCannotGrow() {
         markSynced();
         markSynced();
-        try (ReadOnlyStave reader = ReadOnlyEngine.open(files, OPTIONS, false)) {
+        try (ReadOnlyStave reader = ReadOnlyEngine.open(files, OPTIONS, THREADED)) {
             for (int i = 0; i < 80; i++) {
                 writer.put(("known" + i).getBytes(), new byte[4]); // in an old segment, which is not reread
             }
@@ -349,7 +350,7 @@ class ReadOnlyRaceTest {
     void closeWaitsForRefreshAndReleasesEverything() throws Exception {
         write(0, 50);
         markSynced();
-        ReadOnlyStave reader = ReadOnlyEngine.open(files, OPTIONS, false);
+        ReadOnlyStave reader = ReadOnlyEngine.open(files, OPTIONS, THREADED);
         write(50, 90);
         markSynced();
         Gate gate = files.hold(FileOp.OPEN, GateDirectory::segment);

@@ -1,5 +1,6 @@
 package io.stave.engine.readonly;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -65,7 +66,7 @@ class ReadOnlyStoreTest {
     /** An inline writer never goes idle, so its last writes get no sync marker until the test writes more. */
     @BeforeEach
     void openWriter() throws IOException {
-        writer = Engine.open(RealDirectory.create(path), OPTIONS, true);
+        writer = Engine.open(RealDirectory.create(path), OPTIONS, INLINE);
     }
 
     @AfterEach

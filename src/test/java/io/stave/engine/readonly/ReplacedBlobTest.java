@@ -1,5 +1,6 @@
 package io.stave.engine.readonly;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
@@ -50,7 +51,7 @@ class ReplacedBlobTest {
         writer = Engine.open(
                 files,
                 Options.defaults().durability(Durability.OS).blobThreshold(1000).clock(clock),
-                true);
+                INLINE);
         writer.put(KEY, new byte[BLOB], WriteOptions.defaults().expiry(Instant.ofEpochMilli(1000)));
         writer.put(new byte[] {2}, new byte[1]); // carries a marker
         reader = Stave.openReadOnly(path, Options.defaults().clock(new TestClock(0)));

@@ -1,5 +1,6 @@
 package io.stave.engine.recovery;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -13,7 +14,6 @@ import io.stave.RecoveryReport;
 import io.stave.Snapshot;
 import io.stave.Stave;
 import io.stave.engine.Engine;
-import io.stave.engine.common.EngineSettings;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintReader;
 import io.stave.engine.format.manifest.ListedSegment;
@@ -81,7 +81,7 @@ public final class FingerprintCollisions {
     }
 
     private RecoveryReport open() throws IOException {
-        try (Stave store = Engine.open(directory, OPTIONS, true)) {
+        try (Stave store = Engine.open(directory, OPTIONS, INLINE)) {
             verify(store);
             return store.recoveryReport();
         }
@@ -93,7 +93,7 @@ public final class FingerprintCollisions {
     }
 
     private void run() throws IOException, BadHintException {
-        try (Stave store = Engine.open(directory, OPTIONS, true)) {
+        try (Stave store = Engine.open(directory, OPTIONS, INLINE)) {
             for (int i = 0; i < 60; i++) {
                 put(store, "key " + i % 20, "value " + i + ".".repeat(200));
             }
@@ -105,7 +105,7 @@ public final class FingerprintCollisions {
         assertTrue(sealed.segmentsFromHints() > 2, sealed::describe);
         assertEquals(0, sealed.segmentsScanned());
         again();
-        try (Stave store = Engine.open(directory, OPTIONS, EngineSettings.INLINE)) {
+        try (Stave store = Engine.open(directory, OPTIONS, INLINE)) {
             store.merge();
             verify(store);
         }

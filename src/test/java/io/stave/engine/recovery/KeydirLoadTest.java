@@ -1,5 +1,6 @@
 package io.stave.engine.recovery;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -121,14 +122,14 @@ class KeydirLoadTest {
     /** The load unmaps each table that it has copied, as soon as no reader is left (I9). */
     @Test
     void writerCountsAsAReaderOfTheSavedTables() throws IOException {
-        try (Stave store = Engine.open(disk, OPTIONS, true)) {
+        try (Stave store = Engine.open(disk, OPTIONS, INLINE)) {
             IntStream.range(0, KEYS).forEach(i -> store.put(key(i), new byte[1]));
             StoreInternals.saveImage(store);
         }
         restart();
         List<Boolean> entered = new ArrayList<>();
         StoreDirectory watched = watching(StoreDirectory.class, disk, "", () -> entered.add(ReaderEpoch.isEntered()));
-        try (Stave store = Engine.open(watched, OPTIONS, EngineSettings.INLINE)) {
+        try (Stave store = Engine.open(watched, OPTIONS, INLINE)) {
             assertFalse(StoreInternals.keydirLoad(store).isComplete());
             entered.clear();
             for (int i = 0; i < KEYS; i++) {
@@ -178,9 +179,8 @@ class KeydirLoadTest {
     @Test
     void readerRefreshesWhileItsKeydirLoads() throws IOException {
         createStore();
-        try (Stave writer = Engine.open(new SimulatedProcess(disk), OPTIONS, true);
-                ReadOnlyStave reader =
-                        ReadOnlyEngine.open(new SimulatedProcess(disk), OPTIONS, EngineSettings.INLINE)) {
+        try (Stave writer = Engine.open(new SimulatedProcess(disk), OPTIONS, INLINE);
+                ReadOnlyStave reader = ReadOnlyEngine.open(new SimulatedProcess(disk), OPTIONS, INLINE)) {
             assertContents(reader);
             for (int round = 0; round < 6; round++) {
                 write(writer, 8);
@@ -262,7 +262,7 @@ class KeydirLoadTest {
         createStore();
         GateDirectory directory = new GateDirectory(disk);
         List<String> written = new ArrayList<>();
-        Stave store = Engine.open(directory, OPTIONS, EngineSettings.INLINE);
+        Stave store = Engine.open(directory, OPTIONS, INLINE);
         assertContents(store);
         directory.rule((act, name, position, length) -> {
             if (act == FileOp.WRITE) {
@@ -282,7 +282,7 @@ class KeydirLoadTest {
         for (int offset = 0; offset < intact.length; offset++) {
             SimulatedDirectory copy = disk.afterCrash(CrashState.everything());
             copy.damage(name, flipped(intact, offset));
-            try (Stave store = Engine.open(copy, OPTIONS, EngineSettings.INLINE)) {
+            try (Stave store = Engine.open(copy, OPTIONS, INLINE)) {
                 assertContents(store);
                 assertEquals(expected.size(), store.stats().keys());
                 assertArrayEquals(intact, copy.content(name), "offset " + offset);
@@ -294,16 +294,16 @@ class KeydirLoadTest {
     /** The tombstone is in neither a readable hint nor a readable segment, so the older put must not be served. */
     @Test
     void corruptImageHintAndSegmentStopTheStoreAndResurrectNoKey() throws IOException {
-        try (Stave store = Engine.open(disk, OPTIONS, true)) {
+        try (Stave store = Engine.open(disk, OPTIONS, INLINE)) {
             store.put(key(0), new byte[10]);
         }
         restart();
-        try (Stave store = Engine.open(disk, OPTIONS, true)) {
+        try (Stave store = Engine.open(disk, OPTIONS, INLINE)) {
             store.delete(key(0));
         }
         restart();
         int table;
-        try (Stave store = Engine.open(disk, OPTIONS, true)) {
+        try (Stave store = Engine.open(disk, OPTIONS, INLINE)) {
             table = StoreInternals.tableOf(store, key(0));
             store.put(
                     key(IntStream.iterate(1, i -> i + 1)
@@ -354,7 +354,7 @@ class KeydirLoadTest {
     }
 
     private void createStore() throws IOException {
-        try (Stave store = Engine.open(disk, OPTIONS, true)) {
+        try (Stave store = Engine.open(disk, OPTIONS, INLINE)) {
             write(store, 60);
             StoreInternals.saveImage(store);
             write(store, 10);
@@ -370,7 +370,7 @@ class KeydirLoadTest {
     }
 
     private Stave openDeferred() {
-        Stave store = Engine.open(disk, OPTIONS, EngineSettings.INLINE);
+        Stave store = Engine.open(disk, OPTIONS, INLINE);
         assertTrue(StoreInternals.keydirLoad(store).isDeferred());
         return store;
     }
@@ -435,7 +435,7 @@ class KeydirLoadTest {
     private void assertExactStatistics(Stave store) {
         store.sync();
         Stats stats = store.stats();
-        try (Stave eager = Engine.open(disk.afterCrash(CrashState.everything()), OPTIONS, true)) {
+        try (Stave eager = Engine.open(disk.afterCrash(CrashState.everything()), OPTIONS, INLINE)) {
             assertEquals(expected.size(), stats.keys());
             assertEquals(eager.stats().space().liveBytes(), stats.space().liveBytes());
             assertEquals(eager.stats().blobs().count(), stats.blobs().count());

@@ -1,5 +1,6 @@
 package io.stave.engine.recovery;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -42,7 +43,7 @@ class KeydirSwitchTest {
         for (Keydir kind : new Keydir[] {
             Keydir.COMPACT, Keydir.CHRONICLE, Keydir.CHRONICLE, Keydir.COMPACT, Keydir.COMPACT, Keydir.CHRONICLE
         }) {
-            try (Stave store = Engine.open(directory, OPTIONS.keydir(kind), true)) {
+            try (Stave store = Engine.open(directory, OPTIONS.keydir(kind), INLINE)) {
                 for (int i = 0; i < written; i++) {
                     assertArrayEquals(Keys.value(i, 300), store.get(key(i)));
                 }

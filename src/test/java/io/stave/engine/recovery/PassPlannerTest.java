@@ -1,5 +1,6 @@
 package io.stave.engine.recovery;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -61,7 +62,7 @@ class PassPlannerTest {
         Options options = Options.defaults().durability(Durability.OS).mergePolicy(MergePolicy.manual());
         SimulatedDirectory disk = new SimulatedDirectory();
         int keys = 1_200_000;
-        try (Stave store = Engine.open(disk, options, true)) {
+        try (Stave store = Engine.open(disk, options, INLINE)) {
             for (int i = 0; i < keys; ) {
                 Batch batch = new Batch().put(key(i++), new byte[1]);
                 while (i % 1000 != 0) {
@@ -71,7 +72,7 @@ class PassPlannerTest {
             }
         }
         SimulatedDirectory restarted = disk.afterCrash(CrashState.everything());
-        try (Stave store = Engine.open(restarted, options, true)) {
+        try (Stave store = Engine.open(restarted, options, INLINE)) {
             assertEquals(keys / 1000, store.stats().keys());
             assertTrue(IntStream.range(0, keys / 1000).allMatch(i -> store.contains(key(1000 * i))));
             assertEquals(store.stats().segments().size(), store.recoveryReport().segmentsFromHints());

@@ -1,5 +1,6 @@
 package io.stave.engine.recovery;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -56,7 +57,7 @@ class RecoveryTest {
     }
 
     private static Stave open(SimulatedDirectory directory) {
-        return Engine.open(directory, OPTIONS, true);
+        return Engine.open(directory, OPTIONS, INLINE);
     }
 
     private static SimulatedDirectory closed(int puts) {
@@ -269,7 +270,7 @@ class RecoveryTest {
     @Test
     void storeIsNotCreatedWithoutCreateIfMissing() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory();
-        assertThrows(StoreIOException.class, () -> Engine.open(directory, OPTIONS.createIfMissing(false), true));
+        assertThrows(StoreIOException.class, () -> Engine.open(directory, OPTIONS.createIfMissing(false), INLINE));
         assertEquals(List.of(), directory.afterCrash(CrashState.everything()).list());
     }
 
@@ -318,7 +319,7 @@ class RecoveryTest {
         record Step(RecoveryProgress.Phase phase, long done, long total) {}
         List<Step> steps = new ArrayList<>();
         RecoveryProgress listener = (phase, done, total) -> steps.add(new Step(phase, done, total));
-        Engine.open(torn(), OPTIONS.recoveryProgress(listener), true).close();
+        Engine.open(torn(), OPTIONS.recoveryProgress(listener), INLINE).close();
         Map<RecoveryProgress.Phase, Step> last = new EnumMap<>(RecoveryProgress.Phase.class);
         RecoveryProgress.Phase phase = steps.get(0).phase;
         for (Step step : steps) {

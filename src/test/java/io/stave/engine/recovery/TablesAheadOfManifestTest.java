@@ -1,5 +1,6 @@
 package io.stave.engine.recovery;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -54,7 +55,7 @@ class TablesAheadOfManifestTest {
     }
 
     private static Stave open(SimulatedDirectory directory) {
-        return Engine.open(new SimulatedProcess(directory), OPTIONS, true);
+        return Engine.open(new SimulatedProcess(directory), OPTIONS, INLINE);
     }
 
     private void addTablesToBackup() throws IOException {
@@ -64,7 +65,7 @@ class TablesAheadOfManifestTest {
     }
 
     private void assertBackupIsIntact() {
-        try (ReadOnlyStave reader = ReadOnlyEngine.open(backup.afterCrash(CrashState.everything()), OPTIONS, true)) {
+        try (ReadOnlyStave reader = ReadOnlyEngine.open(backup.afterCrash(CrashState.everything()), OPTIONS, INLINE)) {
             assertEquals(contents, Keys.contents(reader));
             assertTrue(reader.recoveryReport().keydirRestored(), reader.recoveryReport()::describe);
         }
@@ -75,7 +76,7 @@ class TablesAheadOfManifestTest {
 
     @Test
     void tableCopiedDuringAMergeLosesNoKeyOfItsInputs() throws IOException {
-        try (Stave store = Engine.open(gate, OPTIONS, true)) {
+        try (Stave store = Engine.open(gate, OPTIONS, INLINE)) {
             gate.rule((operation, name, position, length) -> {
                 if (operation == GateDirectory.FileOp.ALLOCATE && !fired.getAndSet(true)) {
                     store.merge(); // the save has noted the segments, and is about to copy the table
@@ -104,7 +105,7 @@ class TablesAheadOfManifestTest {
 
     @Test
     void mergeOutputIsNotMistakenForAnEmptySegmentWithTheSameId() throws IOException {
-        try (Stave store = Engine.open(gate, OPTIONS, true)) {
+        try (Stave store = Engine.open(gate, OPTIONS, INLINE)) {
             gate.rule((operation, name, position, length) -> {
                 boolean append = operation == GateDirectory.FileOp.WRITE && length > 1000 && length < 1100;
                 if (append && name.endsWith(".seg") && !fired.getAndSet(true)) {

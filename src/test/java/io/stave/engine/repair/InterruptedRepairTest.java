@@ -1,5 +1,6 @@
 package io.stave.engine.repair;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -35,7 +36,7 @@ class InterruptedRepairTest {
     private static SimulatedDirectory damagedStore() throws IOException {
         SimulatedDirectory disk = new SimulatedDirectory();
         byte[] input;
-        try (Stave store = Engine.open(disk, OPTIONS, true)) {
+        try (Stave store = Engine.open(disk, OPTIONS, INLINE)) {
             for (int key = 0; key < 12; key++) {
                 store.put(Keys.key(key), Keys.value(key, 600));
             }
@@ -81,7 +82,7 @@ class InterruptedRepairTest {
                 SimulatedDirectory again = disk.afterCrash(state);
                 SimulatedRepair.run(again, new SimulatedDirectory());
                 assertTrue(Repair.plan(again).isEmpty());
-                try (Stave store = Engine.open(again, OPTIONS, true)) {
+                try (Stave store = Engine.open(again, OPTIONS, INLINE)) {
                     assertEquals(
                             Set.of(1, 2, 3, 4, 6, 7, 8, 9, 10, 11),
                             Keys.contents(store).keySet(),

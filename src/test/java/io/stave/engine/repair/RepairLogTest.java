@@ -1,5 +1,6 @@
 package io.stave.engine.repair;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -225,7 +226,7 @@ class RepairLogTest {
     void rebuildWarnsOfAnOutputWhoseOnlyRecordIsDamaged() throws IOException {
         SimulatedDirectory files = new SimulatedDirectory();
         SegmentStats output;
-        try (Stave store = Engine.open(new SimulatedProcess(files), Options.defaults(), true)) {
+        try (Stave store = Engine.open(new SimulatedProcess(files), Options.defaults(), INLINE)) {
             store.put(new byte[] {1}, new byte[500]);
             store.put(new byte[] {1}, new byte[500]);
             store.merge();

@@ -1,5 +1,6 @@
 package io.stave.engine.repair;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -33,7 +34,7 @@ class RestoredStoreTest {
 
     @BeforeEach
     void restoreOnlyGarbage() {
-        try (Stave source = Engine.open(new SimulatedDirectory(), OPTIONS, true)) {
+        try (Stave source = Engine.open(new SimulatedDirectory(), OPTIONS, INLINE)) {
             source.put(Keys.key(1), new byte[100]);
             source.delete(Keys.key(1));
             StoreInternals.checkpoint(source, disk);
@@ -44,13 +45,13 @@ class RestoredStoreTest {
     void opensAfterACrashInAMergeWithoutOutputs() {
         List<SimulatedDirectory> crashes = new ArrayList<>();
         GateDirectory gate = new GateDirectory(disk);
-        try (Stave store = Engine.open(gate, OPTIONS, true)) {
+        try (Stave store = Engine.open(gate, OPTIONS, INLINE)) {
             gate.rule((operation, name, position, length) -> crashes.add(disk.afterCrash(CrashState.everything())));
             store.merge();
             assertEquals(List.of(), store.stats().segments());
         }
         for (SimulatedDirectory crashed : crashes) {
-            try (Stave store = Engine.open(crashed, OPTIONS, true)) {
+            try (Stave store = Engine.open(crashed, OPTIONS, INLINE)) {
                 assertNull(store.get(Keys.key(1)));
             }
         }
@@ -60,7 +61,7 @@ class RestoredStoreTest {
     @ValueSource(ints = {0, 1})
     void rebuildReportsTheLossOfTheOnlyInheritedOrOwnSegment(int index) throws IOException {
         String lost;
-        try (Stave store = Engine.open(new SimulatedProcess(disk), OPTIONS, true)) {
+        try (Stave store = Engine.open(new SimulatedProcess(disk), OPTIONS, INLINE)) {
             store.put(Keys.key(2), new byte[100]);
             lost = store.stats().segments().get(index).fileName();
         }

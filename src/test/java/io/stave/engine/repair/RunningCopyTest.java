@@ -1,5 +1,6 @@
 package io.stave.engine.repair;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -73,7 +74,7 @@ class RunningCopyTest {
     void repairUsesEveryCopiedValueAndReportsWhatItCannotConfirm(int seed) throws IOException {
         Random random = new Random(seed * 0x9E37_79B9L);
         Map<Integer, Long> atStart;
-        try (Stave store = Engine.open(files, OPTIONS, true)) {
+        try (Stave store = Engine.open(files, OPTIONS, INLINE)) {
             for (int step = 10 + random.nextInt(15); step > 0; step--) {
                 act(store, random, KEYS);
             }
@@ -84,7 +85,7 @@ class RunningCopyTest {
         }
         readCopy();
         RepairPlan plan = SimulatedRepair.run(copy, new SimulatedDirectory());
-        try (Stave store = Engine.open(copy.afterCrash(CrashState.syncedOnly()), OPTIONS, true)) {
+        try (Stave store = Engine.open(copy.afterCrash(CrashState.syncedOnly()), OPTIONS, INLINE)) {
             for (int key = 0; key < KEYS; key++) {
                 Entry entry = store.getEntry(key(key));
                 Long version = atStart.get(key);
@@ -204,7 +205,7 @@ class RunningCopyTest {
     @ParameterizedTest
     @ValueSource(strings = {"missing", "missing but its hint", "partial", "partial with its hint"})
     void repairUsesTheInputsOfAMergeWhoseOutputIsIncomplete(String output) throws IOException {
-        try (Stave store = Engine.open(new SimulatedProcess(disk), OPTIONS.segmentLength(1 << 16), true)) {
+        try (Stave store = Engine.open(new SimulatedProcess(disk), OPTIONS.segmentLength(1 << 16), INLINE)) {
             IntStream.range(0, KEYS).forEach(key -> put(store, key));
             delete(store, 7);
         }
@@ -213,7 +214,7 @@ class RunningCopyTest {
         }
         SimulatedDirectory later = disk.afterCrash(CrashState.everything());
         String name;
-        try (Stave store = Engine.open(later, OPTIONS.segmentLength(1 << 16), true)) {
+        try (Stave store = Engine.open(later, OPTIONS.segmentLength(1 << 16), INLINE)) {
             store.merge();
             name = store.stats().segments().get(0).fileName();
         }
@@ -231,7 +232,7 @@ class RunningCopyTest {
         RepairPlan dryRun = Repair.plan(copy);
         RepairPlan plan = SimulatedRepair.run(copy, new SimulatedDirectory());
 
-        try (Stave store = Engine.open(copy, OPTIONS, true)) {
+        try (Stave store = Engine.open(copy, OPTIONS, INLINE)) {
             assertEquals(versions.size(), store.stats().keys());
             versions.forEach((key, version) -> assertArrayEquals(values.get(version), store.get(key(key))));
         }

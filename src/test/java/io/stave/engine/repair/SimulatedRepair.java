@@ -9,6 +9,10 @@ public final class SimulatedRepair {
 
     private SimulatedRepair() {}
 
+    public static RepairPlan plan(StoreDirectory store) throws IOException {
+        return Repair.plan(store);
+    }
+
     public static RepairPlan run(StoreDirectory store, StoreDirectory quarantine) throws IOException {
         return run(store, quarantine, plan -> {});
     }

@@ -1,5 +1,6 @@
 package io.stave.engine.repair;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.stave.CorruptionException;
@@ -52,7 +53,7 @@ class StaleManifestTest {
         Map<Integer, ModelValue> expected = Map.of();
         for (int open = 0; open < 3; open++) {
             SimulatedDirectory crashed;
-            try (Stave store = Engine.open(disk, OPTIONS, true)) {
+            try (Stave store = Engine.open(disk, OPTIONS, INLINE)) {
                 for (int step = random.nextInt(30); step >= 0; step--) {
                     manifests.add(ByteBuffer.wrap(disk.content(ManifestFile.NAME)));
                     act(store, random);
@@ -74,14 +75,14 @@ class StaleManifestTest {
     void mergeThatHasDroppedAllNewerRecordsStillShowsTheManifestToBeStale() throws IOException {
         Silence.enable();
         SimulatedDirectory disk = new SimulatedDirectory();
-        try (Stave store = Engine.open(disk, OPTIONS, true)) {
+        try (Stave store = Engine.open(disk, OPTIONS, INLINE)) {
             store.put(Keys.key(0), Keys.value(0, 10));
             store.put(Keys.key(1), Keys.value(1, 10));
         }
         SimulatedDirectory earlier = disk.afterCrash(CrashState.everything());
         disk = disk.afterCrash(CrashState.everything());
         Map<Integer, ModelValue> expected;
-        try (Stave store = Engine.open(disk, OPTIONS, true)) {
+        try (Stave store = Engine.open(disk, OPTIONS, INLINE)) {
             store.delete(Keys.key(0));
             store.merge();
             expected = Keys.contents(store);
@@ -115,12 +116,12 @@ class StaleManifestTest {
         List<String> before = dataFiles(disk);
         Stave opened;
         try {
-            opened = Engine.open(disk, OPTIONS, true);
+            opened = Engine.open(disk, OPTIONS, INLINE);
         } catch (CorruptionException refusal) {
             SimulatedDirectory refused = disk.afterCrash(CrashState.everything());
             assertEquals(before, dataFiles(refused));
             SimulatedRepair.run(refused, new SimulatedDirectory());
-            opened = Engine.open(refused, OPTIONS, true);
+            opened = Engine.open(refused, OPTIONS, INLINE);
         }
         try (Stave store = opened) {
             return Keys.contents(store);

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.EngineSettings;
 import io.stave.engine.support.Background;
+import io.stave.engine.support.TestSettings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -167,7 +168,7 @@ class ReaderEpochTest {
     @Test
     void reclaimerCloseWaitsForActiveReaders() throws Exception {
         for (boolean inline : new boolean[] {true, false}) {
-            Reclaimer reclaimer = new Reclaimer(epoch, new BackgroundErrorHandler(), EngineSettings.of(inline));
+            Reclaimer reclaimer = new Reclaimer(epoch, new BackgroundErrorHandler(), TestSettings.of(inline));
             reclaimer.retire(freed::incrementAndGet);
             int slot = epoch.enter();
             Background<Boolean> closer = Background.start(reclaimer::close);

@@ -8,6 +8,7 @@ import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.EngineSettings;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.QuietLog;
+import io.stave.engine.support.TestSettings;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -19,7 +20,7 @@ class ReclaimerTest {
     private final ReaderEpoch epoch = new ReaderEpoch();
 
     private Reclaimer reclaimer(boolean inline) {
-        return new Reclaimer(epoch, new BackgroundErrorHandler(), EngineSettings.of(inline));
+        return new Reclaimer(epoch, new BackgroundErrorHandler(), TestSettings.of(inline));
     }
 
     @Test

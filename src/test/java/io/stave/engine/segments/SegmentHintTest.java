@@ -1,5 +1,6 @@
 package io.stave.engine.segments;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -17,7 +18,6 @@ import io.stave.Stave;
 import io.stave.engine.Engine;
 import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.StoreInternals;
-import io.stave.engine.common.EngineSettings;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.SimulatedDirectory;
@@ -52,7 +52,7 @@ class SegmentHintTest {
     @Test
     void snapshotsReuseTheIndexesAndBlocksOfTheStore() throws IOException {
         GateDirectory directory = new GateDirectory(disk);
-        try (Stave store = Engine.open(directory, OPTIONS, true)) {
+        try (Stave store = Engine.open(directory, OPTIONS, INLINE)) {
             assertEquals(KEYS, count(store.range(null, null).keys()));
             List<String> accessed = new ArrayList<>();
             directory.rule((operation, name, position, length) -> accessed.add(name));
@@ -86,8 +86,7 @@ class SegmentHintTest {
     void scanOfAReadOnlyStoreContinuesAcrossAFullRefresh() throws IOException {
         saveImage();
         try (Stave writer = open();
-                ReadOnlyStave reader =
-                        ReadOnlyEngine.open(new SimulatedProcess(disk), OPTIONS, EngineSettings.INLINE)) {
+                ReadOnlyStave reader = ReadOnlyEngine.open(new SimulatedProcess(disk), OPTIONS, INLINE)) {
             Range.Cursor<byte[]> keys = reader.range(null, null).keys();
             assertArrayEquals(key(0), keys.next());
             writer.delete(key(1));
@@ -104,7 +103,7 @@ class SegmentHintTest {
         saveImage(); // so that the open reads no hint
         byte[] intact = disk.content(HintFile.name(1));
         useForeignHint();
-        try (Stave store = Engine.open(disk, OPTIONS, EngineSettings.INLINE)) {
+        try (Stave store = Engine.open(disk, OPTIONS, INLINE)) {
             assertTrue(store.contains(key(0)));
             assertEquals(KEYS, store.stats().keys());
             assertEquals(0, store.recoveryReport().segmentsFromHints());
@@ -141,7 +140,7 @@ class SegmentHintTest {
     }
 
     private Stave open() throws IOException {
-        return Engine.open(new SimulatedProcess(disk), OPTIONS, true);
+        return Engine.open(new SimulatedProcess(disk), OPTIONS, INLINE);
     }
 
     private static List<String> hints(List<String> names) {

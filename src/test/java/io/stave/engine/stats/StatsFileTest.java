@@ -1,5 +1,8 @@
 package io.stave.engine.stats;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.NEVER_IDLE;
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -78,9 +81,8 @@ class StatsFileTest {
 
     /** Each put carries the sync marker for the previous fsync. */
     @Test
-    void bytesWrittenIncludesSyncMarkers() {
-        try (Stave store = Stave.open(path, OPTIONS)) {
-            StoreInternals.periodicSync(store).neverIdle();
+    void bytesWrittenIncludesSyncMarkers() throws IOException {
+        try (Stave store = Engine.open(RealDirectory.create(path), OPTIONS, NEVER_IDLE)) {
             for (int i = 0; i < 5; i++) {
                 store.put(KEY, new byte[100]);
             }
@@ -163,14 +165,14 @@ class StatsFileTest {
     @Test
     void statsFileExistsWhileTheKeydirLoads() throws Exception {
         SimulatedDirectory disk = new SimulatedDirectory();
-        try (Stave store = Engine.open(disk, OPTIONS, true)) {
+        try (Stave store = Engine.open(disk, OPTIONS, INLINE)) {
             store.put(KEY, new byte[100]);
             StoreInternals.saveTables(store, table -> true);
         }
         GateDirectory directory = new GateDirectory(disk.afterCrash(CrashState.everything()));
         GateDirectory.Gate load = directory.hold(
                 FileOp.OPEN, name -> Thread.currentThread().getName().equals("stave-keydir"));
-        try (Stave store = Engine.open(directory, OPTIONS, false)) {
+        try (Stave store = Engine.open(directory, OPTIONS, THREADED)) {
             try {
                 load.awaitArrivals(1);
                 Background.await(() -> assertDoesNotThrow(() -> directory.exists(StatsFile.NAME)));
@@ -195,7 +197,7 @@ class StatsFileTest {
     void statsFileIsNotUpdatedIfOnlyReservedSpaceIsLeft() throws IOException {
         AtomicInteger asked = new AtomicInteger();
         SimulatedDirectory directory = new SimulatedDirectory();
-        try (Stave store = Engine.open(new SimulatedDirectory(), OPTIONS, true)) {
+        try (Stave store = Engine.open(new SimulatedDirectory(), OPTIONS, INLINE)) {
             LongPredicate room = bytes -> {
                 assertTrue(bytes > 100, "the requested space is the length of the file");
                 return asked.incrementAndGet() == 1;
@@ -213,7 +215,7 @@ class StatsFileTest {
     @Test
     void fullDiskAffectsOnlyTheStatsFile() throws IOException {
         GateDirectory directory = new GateDirectory(RealDirectory.open(path));
-        try (Stave store = Engine.open(directory, OPTIONS, false)) {
+        try (Stave store = Engine.open(directory, OPTIONS, THREADED)) {
             awaitStat("keys", "0");
             GateDirectory.Rule full = directory.fail(
                     FileOp.WRITE, "STATS.tmp"::equals, new NoSpaceException("STATS.tmp", "No space left on device"));
@@ -231,7 +233,7 @@ class StatsFileTest {
     void idleStoreRarelyCollectsStatisticsButNoticesActivityAtOnce() throws IOException {
         AtomicInteger collected = new AtomicInteger();
         AtomicInteger activity = new AtomicInteger();
-        try (Stave store = Engine.open(new SimulatedDirectory(), OPTIONS, true)) {
+        try (Stave store = Engine.open(new SimulatedDirectory(), OPTIONS, INLINE)) {
             Stats stats = store.stats();
             StatsFile file = new StatsFile(
                     new SimulatedDirectory(),

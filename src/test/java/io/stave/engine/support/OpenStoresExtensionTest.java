@@ -1,5 +1,7 @@
 package io.stave.engine.support;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.stave.Options;
@@ -17,8 +19,8 @@ class OpenStoresExtensionTest {
     void reportsEachStoreWithThreadsOrALockOnce(@TempDir Path directory) throws Exception {
         assertReportedOnce(Stave.open(directory));
         assertReportedOnce(Stave.openReadOnly(directory));
-        assertReportedOnce(Engine.open(RealDirectory.open(directory), Options.defaults(), true));
-        assertReportedOnce(Engine.open(new SimulatedDirectory(), Options.defaults(), false));
+        assertReportedOnce(Engine.open(RealDirectory.open(directory), Options.defaults(), INLINE));
+        assertReportedOnce(Engine.open(new SimulatedDirectory(), Options.defaults(), THREADED));
     }
 
     private static void assertReportedOnce(AutoCloseable store) throws Exception {

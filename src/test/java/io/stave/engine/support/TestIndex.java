@@ -16,6 +16,6 @@ public final class TestIndex {
 
     /** Every scan but the first fills leaves, which hold up to eight keys. */
     public static EngineSettings eager(boolean inline, IndexMemory memory) {
-        return EngineSettings.of(inline).withIndex(new IndexSettings(memory, 8, () -> 0));
+        return TestSettings.of(inline).withIndex(new IndexSettings(memory, 8, () -> 0));
     }
 }

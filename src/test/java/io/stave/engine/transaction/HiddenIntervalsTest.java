@@ -1,5 +1,6 @@
 package io.stave.engine.transaction;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.Test;
 /** The intervals that a {@link WriteBuffer} remembers take memory, so only writes may cause them. */
 class HiddenIntervalsTest {
 
-    private final Stave store = Engine.open(new SimulatedDirectory(), Options.defaults(), true);
+    private final Stave store = Engine.open(new SimulatedDirectory(), Options.defaults(), INLINE);
 
     @AfterEach
     void close() {

@@ -1,5 +1,6 @@
 package io.stave.engine.transaction;
 
+import static io.stave.engine.support.TestSettings.THREADED;
 import static io.stave.engine.transaction.TurnQueue.RETRY_NANOS;
 import static io.stave.engine.transaction.TurnQueue.SLEEP_NANOS;
 import static io.stave.engine.transaction.TurnQueue.SLOW_NANOS;
@@ -56,7 +57,7 @@ class TurnQueueTest {
         }
     }
 
-    private final Stave store = Engine.open(new SimulatedDirectory(), Options.defaults(), false);
+    private final Stave store = Engine.open(new SimulatedDirectory(), Options.defaults(), THREADED);
     private final Clock clock = new Clock();
     private final TransactionCounters counters = new TransactionCounters();
     private final TurnQueue queue = new TurnQueue(clock, counters);

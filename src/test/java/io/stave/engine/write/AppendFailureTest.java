@@ -1,9 +1,10 @@
 package io.stave.engine.write;
 
+import static io.stave.engine.support.TestSettings.NEVER_IDLE;
+import static io.stave.engine.support.TestSettings.THREADED;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -61,8 +62,7 @@ class AppendFailureTest {
     @BeforeEach
     void open() throws IOException {
         directory = new GateDirectory(RealDirectory.create(path));
-        store = Engine.open(directory, OPTIONS, false);
-        StoreInternals.periodicSync(store).neverIdle();
+        store = Engine.open(directory, OPTIONS, NEVER_IDLE);
     }
 
     @AfterEach
@@ -196,7 +196,7 @@ class AppendFailureTest {
         assertThrows(StoreFailedException.class, () -> store.put(key(2), large));
         directory.remove(rule);
         StoreFailedException later = assertThrows(StoreFailedException.class, () -> store.put(key(3), VALUE));
-        assertNotNull(later.getCause());
+        assertTrue(later.getMessage().contains("cannot undo a failed append"), later::getMessage);
         assertArrayEquals(VALUE, store.get(key(1)));
         assertNull(store.get(key(2)));
         store.close();
@@ -310,7 +310,7 @@ class AppendFailureTest {
     void failedManifestEditLeavesNoSegmentBehind() throws IOException {
         store.close();
         directory = new GateDirectory(RealDirectory.create(path));
-        store = Engine.open(directory, OPTIONS.segmentLength(4096), false);
+        store = Engine.open(directory, OPTIONS.segmentLength(4096), THREADED);
         store.put(key(0), new byte[3980]); // fills the first mapping exactly, so no remap is pending release
         int mappings = directory.mappings() - 1; // sealing frees the full segment's hint buffer
         long segments = segmentsIn(directory);

@@ -1,5 +1,6 @@
 package io.stave.engine.write;
 
+import static io.stave.engine.support.TestSettings.THREADED;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -55,7 +56,7 @@ class BatchAsyncTest {
     @BeforeEach
     void open() throws IOException {
         directory = new GateDirectory(RealDirectory.create(path));
-        store = Engine.open(directory, OPTIONS.asyncBytes(LIMIT), false);
+        store = Engine.open(directory, OPTIONS.asyncBytes(LIMIT), THREADED);
         store.put("first".getBytes(UTF_8), VALUE);
     }
 

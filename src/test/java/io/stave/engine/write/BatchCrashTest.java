@@ -1,5 +1,7 @@
 package io.stave.engine.write;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -71,7 +73,7 @@ class BatchCrashTest {
         final boolean durable;
 
         Scenario(Durability durability) {
-            store = Engine.open(directory, OPTIONS.durability(durability), true);
+            store = Engine.open(directory, OPTIONS.durability(durability), INLINE);
             durable = durability.isSync();
         }
 
@@ -157,13 +159,13 @@ class BatchCrashTest {
     }
 
     private static void recover(SimulatedDirectory after, History known, String what) {
-        try (Stave recovered = Engine.open(after, OPTIONS, true)) {
+        try (Stave recovered = Engine.open(after, OPTIONS, INLINE)) {
             known.recovered(Keys.contents(recovered));
         } catch (AssertionError | RuntimeException e) {
             throw new AssertionError(what, e);
         }
         // Recover again from the hints and sealed segments that the first recovery produced.
-        try (Stave again = Engine.open(after.afterCrash(CrashState.everything()), OPTIONS, true)) {
+        try (Stave again = Engine.open(after.afterCrash(CrashState.everything()), OPTIONS, INLINE)) {
             assertEquals(known.now(), Keys.contents(again), what);
         }
     }
@@ -261,7 +263,7 @@ class BatchCrashTest {
     void tornWriteGroupKeepsOrDropsEachBatchWhole() throws InterruptedException {
         SimulatedDirectory files = new SimulatedDirectory();
         GateDirectory directory = new GateDirectory(files);
-        Stave store = Engine.open(directory, OPTIONS, false);
+        Stave store = Engine.open(directory, OPTIONS, THREADED);
         History history = new History();
         byte[] first = nextValue(30);
         history.applied(0, first, store.put(Keys.key(0), first));
@@ -315,7 +317,7 @@ class BatchCrashTest {
 
     private static long newest(SimulatedDirectory files, History history, CrashState state) {
         History known = history.copy();
-        try (Stave recovered = Engine.open(files.afterCrash(state), OPTIONS, true)) {
+        try (Stave recovered = Engine.open(files.afterCrash(state), OPTIONS, INLINE)) {
             known.recovered(Keys.contents(recovered));
             return recovered.stats().segments().get(0).maxVersion();
         } catch (AssertionError e) {

@@ -1,5 +1,6 @@
 package io.stave.engine.write;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -46,7 +47,7 @@ class BatchExpiryTest {
                 clock.advance(tick);
                 return clock.instant();
             }),
-            true);
+            INLINE);
 
     @AfterEach
     void close() {

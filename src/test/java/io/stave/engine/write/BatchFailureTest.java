@@ -1,5 +1,7 @@
 package io.stave.engine.write;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.THREADED;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -99,7 +101,7 @@ class BatchFailureTest {
             for (int done = 0; done < bytes; done += step) {
                 SimulatedDirectory directory = new SimulatedDirectory();
                 GateDirectory gates = new GateDirectory(directory);
-                Stave store = Engine.open(gates, OPTIONS, true);
+                Stave store = Engine.open(gates, OPTIONS, INLINE);
                 putAll(store, 1);
                 Batch batch = batch(bytes, 2);
                 breakOff(gates, bytes, done, new IOException("Input/output error"));
@@ -108,7 +110,7 @@ class BatchFailureTest {
                 store.put("another".getBytes(UTF_8), filled(10, 3));
                 assertFalse(shows(store, 1, bytes, 2));
                 for (CrashState state : List.of(CrashState.syncedOnly(), CrashState.everything())) {
-                    try (Stave recovered = Engine.open(directory.afterCrash(state), OPTIONS, true)) {
+                    try (Stave recovered = Engine.open(directory.afterCrash(state), OPTIONS, INLINE)) {
                         assertFalse(shows(recovered, 1, bytes, 2));
                     }
                 }
@@ -125,7 +127,7 @@ class BatchFailureTest {
         for (int bytes : new int[] {700, WriteRequest.LARGE + 5000}) {
             SimulatedDirectory directory = new SimulatedDirectory();
             GateDirectory gates = new GateDirectory(directory);
-            Stave store = Engine.open(gates, OPTIONS, true);
+            Stave store = Engine.open(gates, OPTIONS, INLINE);
             putAll(store, 1);
             store.apply(batch(bytes, 2), OS);
             putAll(store, 3);
@@ -137,11 +139,11 @@ class BatchFailureTest {
             assertThrows(StoreFailedException.class, () -> store.apply(new Batch()));
             assertFalse(shows(store, 3, bytes, 4));
             for (int seed = 0; seed < 20; seed++) {
-                try (Stave recovered = Engine.open(directory.afterCrash(CrashState.random(seed)), OPTIONS, true)) {
+                try (Stave recovered = Engine.open(directory.afterCrash(CrashState.random(seed)), OPTIONS, INLINE)) {
                     shows(recovered, 3, bytes, 4);
                 }
             }
-            try (Stave recovered = Engine.open(directory.afterCrash(CrashState.everything()), OPTIONS, true)) {
+            try (Stave recovered = Engine.open(directory.afterCrash(CrashState.everything()), OPTIONS, INLINE)) {
                 found |= shows(recovered, 3, bytes, 4);
             }
             store.close();
@@ -156,7 +158,7 @@ class BatchFailureTest {
         for (int bytes : new int[] {2000, WriteRequest.LARGE + 5000}) {
             for (long room = 0; room < 2L * bytes; room += 1 + bytes / 23) {
                 SimulatedDirectory directory = new SimulatedDirectory();
-                Stave store = Engine.open(directory, OPTIONS, true);
+                Stave store = Engine.open(directory, OPTIONS, INLINE);
                 putAll(store, 1);
                 directory.capacity((1L << 40) - directory.usableBytes() + room);
                 try {
@@ -169,11 +171,12 @@ class BatchFailureTest {
                 directory.capacity(1L << 40);
                 store.put("another".getBytes(UTF_8), filled(10, 3));
                 store.close();
-                try (Stave recovered = Engine.open(directory, OPTIONS, true)) {
+                try (Stave recovered = Engine.open(directory, OPTIONS, INLINE)) {
                     shows(recovered, 1, bytes, 2);
                     assertTrue(recovered.contains("another".getBytes(UTF_8)));
                 } catch (StoreIOException closed) {
-                    try (Stave recovered = Engine.open(directory.afterCrash(CrashState.everything()), OPTIONS, true)) {
+                    try (Stave recovered =
+                            Engine.open(directory.afterCrash(CrashState.everything()), OPTIONS, INLINE)) {
                         shows(recovered, 1, bytes, 2);
                         assertTrue(recovered.contains("another".getBytes(UTF_8)));
                     }
@@ -187,12 +190,12 @@ class BatchFailureTest {
     @Test
     void batchOfDeletesMayUseReservedDiskSpace() throws Exception {
         SimulatedDirectory disk = new SimulatedDirectory();
-        try (Stave filled = Engine.open(disk, OPTIONS, true)) {
+        try (Stave filled = Engine.open(disk, OPTIONS, INLINE)) {
             putAll(filled, 1);
         }
         GateDirectory directory = new GateDirectory(disk.afterCrash(CrashState.everything()));
         directory.usable(60_000); // too little for puts, but enough for deletes
-        Stave store = Engine.open(directory, OPTIONS, false);
+        Stave store = Engine.open(directory, OPTIONS, THREADED);
         Batch deletes = new Batch();
         for (int i = 0; i < 3; i++) {
             deletes.delete(key(i));
@@ -233,7 +236,7 @@ class BatchFailureTest {
     @Test
     void failedBatchFailsItsFuture() {
         GateDirectory directory = new GateDirectory(new SimulatedDirectory());
-        Stave store = Engine.open(directory, OPTIONS, true);
+        Stave store = Engine.open(directory, OPTIONS, INLINE);
         putAll(store, 1);
         for (int bytes : new int[] {700, WriteRequest.LARGE + 5000}) {
             breakOff(directory, bytes, 300, new IOException("Input/output error"));

@@ -1,5 +1,6 @@
 package io.stave.engine.write;
 
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -68,7 +69,7 @@ class BatchVisibilityTest {
     @BeforeEach
     void open() throws IOException {
         directory = new GateDirectory(RealDirectory.create(path));
-        store = Engine.open(directory, OPTIONS, false);
+        store = Engine.open(directory, OPTIONS, THREADED);
         StoreSecret secret = ManifestFile.read(directory).secret();
         hash = new KeyHash(secret.first(), secret.second());
     }

@@ -1,5 +1,6 @@
 package io.stave.engine.write;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -11,7 +12,6 @@ import io.stave.StoreFullException;
 import io.stave.engine.StoreCloser;
 import io.stave.engine.StoreComponents;
 import io.stave.engine.StoreOpener;
-import io.stave.engine.common.EngineSettings;
 import io.stave.engine.io.SimulatedDirectory;
 import java.io.IOException;
 import java.util.List;
@@ -26,8 +26,7 @@ class BatchWritesTest {
     @ValueSource(ints = {10, 300_000, 600_000})
     void requestThatFailedPartwayCanBeRetried(int length) throws IOException {
         SimulatedDirectory disk = new SimulatedDirectory();
-        StoreComponents store =
-                StoreOpener.open(disk, Options.defaults(), EngineSettings.INLINE.withLargeBytes(400_000));
+        StoreComponents store = StoreOpener.open(disk, Options.defaults(), INLINE.withLargeBytes(400_000));
         try {
             AtomicBoolean full = new AtomicBoolean(true);
             Batch batch = new Batch().delete(new byte[] {1}).put(new byte[] {2}, new byte[length]);

@@ -1,5 +1,6 @@
 package io.stave.engine.write;
 
+import static io.stave.engine.support.TestSettings.THREADED;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -54,7 +55,7 @@ class BatchesTest {
 
     private void open(Options options) throws IOException {
         directory = new GateDirectory(RealDirectory.create(path));
-        store = Engine.open(directory, options, false);
+        store = Engine.open(directory, options, THREADED);
     }
 
     private void reopen(Options options) throws Exception {

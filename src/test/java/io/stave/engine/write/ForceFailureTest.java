@@ -1,5 +1,6 @@
 package io.stave.engine.write;
 
+import static io.stave.engine.support.TestSettings.THREADED;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -68,7 +69,7 @@ class ForceFailureTest {
 
     private void open(Options options) throws IOException {
         directory = new GateDirectory(RealDirectory.create(path));
-        store = Engine.open(directory, options, false);
+        store = Engine.open(directory, options, THREADED);
     }
 
     @AfterEach
@@ -209,7 +210,7 @@ class ForceFailureTest {
                 }
             }
         });
-        store = Engine.open(directory, Options.defaults().mergePolicy(MergePolicy.manual()), false);
+        store = Engine.open(directory, Options.defaults().mergePolicy(MergePolicy.manual()), THREADED);
         store.put(OTHER, VALUE);
         Background.await(() -> !store.health().writable());
         assertThrows(StoreFailedException.class, store::close);

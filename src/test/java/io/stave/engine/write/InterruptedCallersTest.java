@@ -1,5 +1,6 @@
 package io.stave.engine.write;
 
+import static io.stave.engine.support.TestSettings.THREADED;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -47,7 +48,7 @@ class InterruptedCallersTest {
     @BeforeEach
     void open() throws IOException {
         directory = new GateDirectory(RealDirectory.create(path));
-        store = Engine.open(directory, SMALL, false);
+        store = Engine.open(directory, SMALL, THREADED);
     }
 
     @AfterEach
@@ -99,7 +100,7 @@ class InterruptedCallersTest {
         });
         assertEquals(0, directory.mappings());
         directory = new GateDirectory(RealDirectory.create(path));
-        store = interrupted(() -> Engine.open(directory, SMALL, false));
+        store = interrupted(() -> Engine.open(directory, SMALL, THREADED));
         assertTrue(store.recoveryReport().clean());
         for (int i = 0; i < 60; i++) {
             if (i % 3 == 0) {

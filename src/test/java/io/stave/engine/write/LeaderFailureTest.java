@@ -1,5 +1,6 @@
 package io.stave.engine.write;
 
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -37,7 +38,7 @@ class LeaderFailureTest {
     @Test
     void groupCommitLeaderFailureIsReportedToAllWaiters() throws Exception {
         GateDirectory directory = new GateDirectory(RealDirectory.create(path));
-        Stave store = Engine.open(directory, Options.defaults().mergePolicy(MergePolicy.manual()), false);
+        Stave store = Engine.open(directory, Options.defaults().mergePolicy(MergePolicy.manual()), THREADED);
         store.put(new byte[] {0}, new byte[10]);
         GateDirectory.Gate gate = directory.hold(FileOp.FORCE, GateDirectory::segment);
         Background<Long> first = Background.run(() -> store.put(KEY, new byte[10]));

@@ -1,5 +1,6 @@
 package io.stave.engine.write;
 
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -42,7 +43,7 @@ class LeaderHandoverTest {
     @BeforeEach
     void open() throws IOException {
         directory = new GateDirectory(RealDirectory.create(path));
-        store = Engine.open(directory, Options.defaults().mergePolicy(MergePolicy.manual()), false);
+        store = Engine.open(directory, Options.defaults().mergePolicy(MergePolicy.manual()), THREADED);
         store.put(new byte[] {0}, new byte[10]);
     }
 

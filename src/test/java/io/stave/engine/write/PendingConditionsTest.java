@@ -1,5 +1,6 @@
 package io.stave.engine.write;
 
+import static io.stave.engine.support.TestSettings.THREADED;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -46,7 +47,7 @@ class PendingConditionsTest {
     @BeforeEach
     void open() throws IOException {
         directory = new GateDirectory(RealDirectory.create(path));
-        store = Engine.open(directory, Options.defaults().mergePolicy(MergePolicy.manual()), false);
+        store = Engine.open(directory, Options.defaults().mergePolicy(MergePolicy.manual()), THREADED);
         store.put("first".getBytes(UTF_8), value(0));
     }
 

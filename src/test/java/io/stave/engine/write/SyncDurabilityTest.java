@@ -1,5 +1,7 @@
 package io.stave.engine.write;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.NEVER_IDLE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -54,8 +56,7 @@ class SyncDurabilityTest {
 
     private void open(Options options) throws IOException {
         directory = new GateDirectory(RealDirectory.create(path));
-        store = Engine.open(directory, options, false);
-        StoreInternals.periodicSync(store).neverIdle();
+        store = Engine.open(directory, options, NEVER_IDLE);
     }
 
     @AfterEach
@@ -254,7 +255,7 @@ class SyncDurabilityTest {
     void intervalDurabilitySyncsPendingWrites() throws Exception {
         close();
         directory = new GateDirectory(RealDirectory.create(path));
-        store = Engine.open(directory, Options.defaults().mergePolicy(MergePolicy.manual()), true);
+        store = Engine.open(directory, Options.defaults().mergePolicy(MergePolicy.manual()), INLINE);
         PeriodicSync intervals = StoreInternals.periodicSync(store);
         store.put(KEY, value(1), OS);
         int before = forces();

@@ -1,5 +1,6 @@
 package io.stave.engine.write;
 
+import static io.stave.engine.support.TestSettings.THREADED;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -61,7 +62,7 @@ class TransientFailuresTest {
     @BeforeEach
     void open() throws IOException {
         directory = new GateDirectory(RealDirectory.create(path.resolve("store")));
-        store = Engine.open(directory, Options.defaults().segmentLength(32 * 1024), false);
+        store = Engine.open(directory, Options.defaults().segmentLength(32 * 1024), THREADED);
         Random random = new Random(7);
         directory.rule((act, name, position, length) -> {
             if (act == FileOp.FORCE) {

@@ -1,5 +1,7 @@
 package io.stave.engine.write;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -33,7 +35,7 @@ class WriteGroupCrashTest {
 
     private final SimulatedDirectory files = new SimulatedDirectory();
     private final GateDirectory directory = new GateDirectory(files);
-    private final Stave store = Engine.open(directory, OPTIONS, false);
+    private final Stave store = Engine.open(directory, OPTIONS, THREADED);
     private final History history = new History();
     private final List<CompletableFuture<Long>> answers = new ArrayList<>();
 
@@ -88,7 +90,7 @@ class WriteGroupCrashTest {
     private int recover(CrashState state) {
         SimulatedDirectory after = files.afterCrash(state);
         History known = history.copy();
-        try (Stave recovered = Engine.open(after, OPTIONS, true)) {
+        try (Stave recovered = Engine.open(after, OPTIONS, INLINE)) {
             known.recovered(Keys.contents(recovered));
             return (int) recovered.stats().keys();
         } catch (AssertionError e) {

@@ -38,8 +38,9 @@ public interface KeyEntry {
         return kind().isPut();
     }
 
+    /** The opposite of {@link #isPut}. */
     default boolean tombstone() {
-        return kind() == RecordKind.TOMBSTONE;
+        return !isPut();
     }
 
     default boolean hasExpiry() {

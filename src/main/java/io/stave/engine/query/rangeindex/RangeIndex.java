@@ -362,7 +362,7 @@ public final class RangeIndex implements IndexMemory.User {
     private void applyAll(GroupRecords group, boolean visible) {
         try {
             for (int i = group.nextKey(0); i < group.count(); i = group.nextKey(i + 1)) {
-                boolean tombstone = group.isTombstone(i);
+                boolean tombstone = !group.isPut(i);
                 boolean expires = group.expiry(i) != RecordFormat.NO_EXPIRY;
                 boolean due = visible ? tombstone || (expires && expiryDeferred) : !tombstone;
                 if (due && group.find(group.high(i), group.low(i)) == i) {

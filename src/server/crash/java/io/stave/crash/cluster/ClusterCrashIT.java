@@ -29,12 +29,13 @@ class ClusterCrashIT {
 
     /** The faults of a short run. */
     private static final List<ClusterFault> SAMPLE = List.of(
-            ClusterFault.KILL_LEADER,
-            ClusterFault.PAUSE_LEADER,
-            ClusterFault.CUT_OFF_LEADER,
-            ClusterFault.POWER_CUT_OF_ALL,
-            ClusterFault.KILL_LEADER,
-            ClusterFault.KILL_FOLLOWER);
+                    ClusterFault.KILL_LEADER,
+                    ClusterFault.PAUSE_LEADER,
+                    ClusterFault.CUT_OFF_LEADER,
+                    ClusterFault.POWER_CUT_OF_ALL,
+                    ClusterFault.KILL_FOLLOWER,
+                    ClusterFault.KILL_LEADER)
+            .subList(0, TestDepth.repetitions(5, 6));
 
     /** Faults that take out one node at a time or change the membership. Clients should barely notice them. */
     private static final List<ClusterFault> SURVIVED = List.of(

@@ -1,5 +1,6 @@
 package io.stave.server.cluster;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.stave.Options;
@@ -39,7 +40,7 @@ class ColdNodeTest extends TestNodes {
             GateDirectory disk = new GateDirectory(RealDirectory.open(Files.createDirectories(path)));
             disk.resident(false);
             disks.add(disk);
-            return Engine.open(disk, options, true);
+            return Engine.open(disk, options, INLINE);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

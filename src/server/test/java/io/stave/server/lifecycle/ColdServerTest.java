@@ -1,5 +1,6 @@
 package io.stave.server.lifecycle;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -43,7 +44,7 @@ class ColdServerTest {
     @ValueSource(strings = {"GET k", "MGET k k", "GETDEL k", "MULTI\r\nGET k\r\nEXEC"})
     void laterWriteOfTheSameConnectionDoesNotOvertakeAColdRead(String read, @TempDir Path path) throws Exception {
         GateDirectory disk = new GateDirectory(new SimulatedDirectory());
-        try (StandaloneService service = TestServices.store(() -> Engine.open(disk, Options.defaults(), true));
+        try (StandaloneService service = TestServices.store(() -> Engine.open(disk, Options.defaults(), INLINE));
                 FrontEnds server = new FrontEnds(service, new AccessControl(path));
                 RawClient client = new RawClient(server.redisPort())) {
             server.redis("SET k old");
@@ -73,7 +74,7 @@ class ColdServerTest {
     void coldReadsOverlapAndDelayNoOtherClient(@TempDir Path path) throws Exception {
         GateDirectory disk = new GateDirectory(new SimulatedDirectory());
         ExecutorService clients = Executors.newCachedThreadPool();
-        try (StandaloneService service = TestServices.store(() -> Engine.open(disk, Options.defaults(), true));
+        try (StandaloneService service = TestServices.store(() -> Engine.open(disk, Options.defaults(), INLINE));
                 FrontEnds server = new FrontEnds(service, new AccessControl(path))) {
             server.redis("MSET a 1 b 22 c 333");
             disk.resident(false);
@@ -130,7 +131,7 @@ class ColdServerTest {
     void pipelinedReadsWaitForMemoryAndKeepTheirOrder(@TempDir Path path) throws Exception {
         BlockingQueue<Runnable> completions = new LinkedBlockingQueue<>();
         try (StandaloneService store =
-                        TestServices.store(() -> Engine.open(new SimulatedDirectory(), Options.defaults(), true));
+                        TestServices.store(() -> Engine.open(new SimulatedDirectory(), Options.defaults(), INLINE));
                 FrontEnds server = new FrontEnds(delaying(store, 3, completions), new AccessControl(path));
                 RawClient client = new RawClient(server.redisPort())) {
             server.redis("SET small 1", "SETRANGE large 99999 x");
@@ -157,7 +158,7 @@ class ColdServerTest {
     @Test
     void cachedReadWaitsForMemory(@TempDir Path path) throws Exception {
         try (StandaloneService store =
-                        TestServices.store(() -> Engine.open(new SimulatedDirectory(), Options.defaults(), true));
+                        TestServices.store(() -> Engine.open(new SimulatedDirectory(), Options.defaults(), INLINE));
                 FrontEnds server = new FrontEnds(store, new AccessControl(path));
                 RawClient client = new RawClient(server.redisPort())) {
             server.redis("SETRANGE large 99999 x");
@@ -174,7 +175,7 @@ class ColdServerTest {
     void httpReadIsChargedOrDroppedBeforeItQueuesForTheEventLoop(@TempDir Path path) throws Exception {
         BlockingQueue<Runnable> completions = new LinkedBlockingQueue<>();
         try (StandaloneService store =
-                        TestServices.store(() -> Engine.open(new SimulatedDirectory(), Options.defaults(), true));
+                        TestServices.store(() -> Engine.open(new SimulatedDirectory(), Options.defaults(), INLINE));
                 FrontEnds server = new FrontEnds(delaying(store, 2, completions), new AccessControl(path))) {
             server.redis("SETRANGE large 19999 x");
             for (boolean isScarce : new boolean[] {false, true}) {

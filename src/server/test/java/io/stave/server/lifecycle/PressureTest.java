@@ -1,5 +1,6 @@
 package io.stave.server.lifecycle;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -51,7 +52,7 @@ class PressureTest {
     private Path directory;
 
     private Stave open() {
-        return Engine.open(disk, Options.defaults().segmentLength(4096), true);
+        return Engine.open(disk, Options.defaults().segmentLength(4096), INLINE);
     }
 
     @Test

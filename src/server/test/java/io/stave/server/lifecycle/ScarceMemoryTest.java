@@ -1,5 +1,6 @@
 package io.stave.server.lifecycle;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -47,7 +48,7 @@ class ScarceMemoryTest {
 
     @BeforeEach
     void start(@TempDir Path path) throws IOException {
-        store = TestServices.store(() -> Engine.open(new SimulatedDirectory(), Options.defaults(), true));
+        store = TestServices.store(() -> Engine.open(new SimulatedDirectory(), Options.defaults(), INLINE));
         KeyValueService holding = (KeyValueService) Proxy.newProxyInstance(
                 KeyValueService.class.getClassLoader(),
                 new Class<?>[] {KeyValueService.class},

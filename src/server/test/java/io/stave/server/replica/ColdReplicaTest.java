@@ -1,5 +1,6 @@
 package io.stave.server.replica;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 
@@ -35,7 +36,7 @@ class ColdReplicaTest {
     void readOfSeveralKeysOverlapsItsDiskReads() {
         GateDirectory directory = new GateDirectory(new SimulatedDirectory());
         directory.resident(false);
-        Stave store = Engine.open(directory, Options.defaults(), true);
+        Stave store = Engine.open(directory, Options.defaults(), INLINE);
         try (LocalReplica replica =
                 new LocalReplica(() -> store, unused -> new CompletableFuture<>(), Runnable::run, Map.of())) {
             for (int i = 0; i < 3; i++) {
@@ -63,7 +64,7 @@ class ColdReplicaTest {
         AtomicInteger copied = new AtomicInteger();
         CompletableFuture<?> start = new CompletableFuture<>();
         CompletableFuture<?> end = new CompletableFuture<>();
-        Stave store = Engine.open(directory, Options.defaults(), true);
+        Stave store = Engine.open(directory, Options.defaults(), INLINE);
         try (LocalReplica replica =
                 new LocalReplica(() -> store, unused -> new CompletableFuture<>(), Runnable::run, Map.of())) {
             replica.apply(ServiceTransaction.of(new Command.Put(key(1), new byte[10_000])), 1);

@@ -1,5 +1,6 @@
 package io.stave.server.replica;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -11,7 +12,6 @@ import io.stave.Options;
 import io.stave.Stave;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
-import io.stave.engine.common.EngineSettings;
 import io.stave.engine.io.RealDirectory;
 import io.stave.server.replica.codec.TransactionCodec;
 import io.stave.server.service.Attempt;
@@ -317,13 +317,13 @@ class SplitTest {
                 apply(child, PUT);
             }
         }
-        try (Stave store = Engine.open(RealDirectory.open(made), Options.defaults(), EngineSettings.INLINE)) {
+        try (Stave store = Engine.open(RealDirectory.open(made), Options.defaults(), INLINE)) {
             StoreInternals.saveImage(store);
         }
         RealDirectory files = RealDirectory.open(made);
 
         try (Replica child = new Replica(
-                options -> Engine.open(files, options, EngineSettings.INLINE),
+                options -> Engine.open(files, options, INLINE),
                 unused -> new CompletableFuture<>(),
                 Runnable::run,
                 Map.of())) {

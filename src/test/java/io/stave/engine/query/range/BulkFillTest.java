@@ -1,5 +1,6 @@
 package io.stave.engine.query.range;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -91,7 +92,7 @@ class BulkFillTest {
     /** What precedes a key's first zero byte may be a key space, but here it is one of thousands of customers. */
     @Test
     void tableWithAZeroByteInsideItsKeysIsIndexed() throws IOException {
-        try (Stave store = open(EngineSettings.INLINE, 64 << 20)) {
+        try (Stave store = open(INLINE, 64 << 20)) {
             Batch batch = new Batch();
             for (int order = 0; order < KEYS; order++) {
                 batch.put(Codec.STRING.encode("customer" + order / 10 + "\0" + order % 10), new byte[0]);
@@ -116,7 +117,7 @@ class BulkFillTest {
     @Test
     void bulkFillStopsBelowTheLimit() throws IOException {
         long limit = 1 << 20;
-        try (Stave store = open(EngineSettings.INLINE, limit)) {
+        try (Stave store = open(INLINE, limit)) {
             scan(store, 2 * IndexSettings.DEFAULT.fillMisses());
             assertTrue(store.stats().rangeIndex().bytes() > limit / 4 * 3);
             scan(store, 100);

@@ -1,5 +1,6 @@
 package io.stave.engine.query.range;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.stave.Batch;
@@ -15,7 +16,6 @@ import io.stave.StaveReader;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
 import io.stave.engine.ReadOnlyEngine;
-import io.stave.engine.common.EngineSettings;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.SimulatedProcess;
 import io.stave.engine.support.Silence;
@@ -69,8 +69,8 @@ class DeadRangeProperties {
                     .durability(Durability.SYNC)
                     .mergePolicy(MergePolicy.manual())
                     .clock(clock);
-            store = Engine.open(disk, options, indexed ? EngineSettings.of(true) : TestIndex.none(true));
-            reader = ReadOnlyEngine.open(new SimulatedProcess(disk), options, true);
+            store = Engine.open(disk, options, indexed ? INLINE : TestIndex.none(true));
+            reader = ReadOnlyEngine.open(new SimulatedProcess(disk), options, INLINE);
         }
 
         void run() {

@@ -1,5 +1,6 @@
 package io.stave.engine.query.range;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -91,7 +92,7 @@ class RangeCostTest {
         try (Stave store = Engine.open(disk, options, TestIndex.none(true))) {
             fill(store, workload, dead);
             clock.advance(10);
-            try (ReadOnlyStave reader = ReadOnlyEngine.open(new SimulatedProcess(disk), options, true)) {
+            try (ReadOnlyStave reader = ReadOnlyEngine.open(new SimulatedProcess(disk), options, INLINE)) {
                 ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
                 long[] costs = new long[STEPS];
                 for (int i = 0; i < STEPS; i++) {

@@ -1,5 +1,7 @@
 package io.stave.engine.query.range;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -75,7 +77,7 @@ class RangeFailureTest {
     /** The simulated disk poisons released memory, which exposes any use after free. */
     @Test
     void rangeScanReturnsEachLiveKeyOnceDuringMerges() throws Exception {
-        try (Stave store = Engine.open(disk, OPTIONS, false)) {
+        try (Stave store = Engine.open(disk, OPTIONS, THREADED)) {
             List<String> staying = fill(store);
             AtomicBoolean ended = new AtomicBoolean();
             ExecutorService threads = Executors.newFixedThreadPool(2);
@@ -117,7 +119,7 @@ class RangeFailureTest {
         int failed = 0;
         for (int n = 1; n <= 60; n++) {
             SimulatedDirectory each = new SimulatedDirectory();
-            try (Stave store = Engine.open(each, OPTIONS, true)) {
+            try (Stave store = Engine.open(each, OPTIONS, INLINE)) {
                 List<String> staying = fill(store);
                 try (Snapshot snapshot = store.snapshot()) {
                     store.merge();

@@ -1,5 +1,6 @@
 package io.stave.engine.query.range;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -39,7 +40,7 @@ class RangeTest {
             Options.defaults().segmentLength(4096).durability(Durability.OS).mergePolicy(MergePolicy.manual());
 
     private final SimulatedDirectory disk = new SimulatedDirectory();
-    private final Stave store = Engine.open(disk, OPTIONS, true);
+    private final Stave store = Engine.open(disk, OPTIONS, INLINE);
 
     @BeforeAll
     static void silenceLogging() {
@@ -91,7 +92,7 @@ class RangeTest {
     @Test
     void longKeysWithCommonPrefixAreOrdered() {
         SimulatedDirectory another = new SimulatedDirectory();
-        try (Stave large = Engine.open(another, OPTIONS.segmentLength(1 << 20), true)) {
+        try (Stave large = Engine.open(another, OPTIONS.segmentLength(1 << 20), INLINE)) {
             List<String> inOrder = new ArrayList<>();
             for (int i = 100; i < 200; i++) {
                 inOrder.add("k".repeat(30_000) + i);
@@ -198,7 +199,7 @@ class RangeTest {
     void readOnlyRangeChangesOnlyOnRefresh() {
         put("b", "a");
         forceVisibly();
-        try (ReadOnlyStave reader = ReadOnlyEngine.open(new SimulatedProcess(disk), OPTIONS, true)) {
+        try (ReadOnlyStave reader = ReadOnlyEngine.open(new SimulatedProcess(disk), OPTIONS, INLINE)) {
             Range shown = reader.range(null, bytes("z"));
             assertEquals(List.of("a", "b"), keys(shown));
             put("c", "aa");

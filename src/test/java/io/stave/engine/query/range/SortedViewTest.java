@@ -1,5 +1,6 @@
 package io.stave.engine.query.range;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -249,7 +250,7 @@ class SortedViewTest {
         store.sync();
         GateDirectory files = new GateDirectory(ReadOnlyDirectory.open(path));
         files.resident(false);
-        try (ReadOnlyStave reader = ReadOnlyEngine.open(files, OPTIONS, true)) {
+        try (ReadOnlyStave reader = ReadOnlyEngine.open(files, OPTIONS, INLINE)) {
             scanUntilBuilt(reader, files);
             write(500);
             store.close();

@@ -9,6 +9,7 @@ import io.stave.Options;
 import io.stave.ReadView;
 import io.stave.Snapshot;
 import io.stave.Stave;
+import io.stave.TestDepth;
 import io.stave.TypedStave;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
@@ -44,7 +45,7 @@ class RangeIndexConcurrencyTest {
     private static final int THREADS = 4;
     private static final int KEYS = 600;
     private static final int TOKENS = 40;
-    private static final int STEPS = Integer.getInteger("stave.index.steps", 1500);
+    private static final int STEPS = Integer.getInteger("stave.index.steps", TestDepth.repetitions(500, 1500));
 
     @TempDir
     Path path;

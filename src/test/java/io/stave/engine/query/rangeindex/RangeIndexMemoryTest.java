@@ -1,5 +1,6 @@
 package io.stave.engine.query.rangeindex;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -12,7 +13,6 @@ import io.stave.Snapshot;
 import io.stave.Stave;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
-import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.IndexMemory;
 import io.stave.engine.common.IndexSettings;
 import io.stave.engine.io.SimulatedDirectory;
@@ -41,7 +41,7 @@ class RangeIndexMemoryTest {
                 .mergePolicy(MergePolicy.manual())
                 .clock(clock);
         IndexSettings index = new IndexSettings(new IndexMemory(limit), IndexSettings.DEFAULT.leafKeys(), () -> 0);
-        return Engine.open(new SimulatedDirectory(), options, EngineSettings.INLINE.withIndex(index));
+        return Engine.open(new SimulatedDirectory(), options, INLINE.withIndex(index));
     }
 
     private static byte[] key(int folder, int prefix, int file) {

@@ -1,5 +1,6 @@
 package io.stave.engine.query.rangeindex;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -527,7 +528,7 @@ class RangeIndexTest {
     @Test
     void indexThatIsNotReadForSecondsIsDroppedWhenMemoryIsNeeded() throws IOException {
         AtomicLong nanos = new AtomicLong();
-        EngineSettings settings = EngineSettings.INLINE.withIndex(new IndexSettings(memory, 8, nanos::get));
+        EngineSettings settings = INLINE.withIndex(new IndexSettings(memory, 8, nanos::get));
         try (Stave idle = filled(new GateDirectory(RealDirectory.create(path.resolve("idle"))), settings)) {
             index(idle, 0, 1000);
             memory.evict();

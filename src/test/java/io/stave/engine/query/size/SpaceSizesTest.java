@@ -1,5 +1,6 @@
 package io.stave.engine.query.size;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -76,12 +77,12 @@ class SpaceSizesTest {
 
     @Test
     void writesWhileTheKeydirLoadsKeepTheSize(@TempDir Path other) throws IOException {
-        try (Stave saved = Engine.open(RealDirectory.open(other), Options.defaults(), true)) {
+        try (Stave saved = Engine.open(RealDirectory.open(other), Options.defaults(), INLINE)) {
             saved.space("s").put(new byte[] {1}, new byte[1]);
             saved.space("s").put(new byte[] {2}, new byte[1]);
             StoreInternals.saveImage(saved);
         }
-        try (Stave loading = Engine.open(RealDirectory.open(other), Options.defaults(), true)) {
+        try (Stave loading = Engine.open(RealDirectory.open(other), Options.defaults(), INLINE)) {
             assertTrue(StoreInternals.keydirLoad(loading).isDeferred());
             assertEquals(2, loading.space("s").size());
             loading.space("s").put(new byte[] {1}, new byte[1]);
@@ -276,7 +277,7 @@ class SpaceSizesTest {
         SimulatedDirectory disk = new SimulatedDirectory();
         GateDirectory gate = new GateDirectory(new SimulatedProcess(disk));
         byte[] key = {1};
-        try (Stave merging = Engine.open(gate, Options.defaults(), true)) {
+        try (Stave merging = Engine.open(gate, Options.defaults(), INLINE)) {
             merging.put(key, new byte[500]);
             merging.put(key, new byte[500]);
             AtomicBoolean copied = new AtomicBoolean();
@@ -288,7 +289,7 @@ class SpaceSizesTest {
             });
             merging.merge();
         }
-        try (Stave loading = Engine.open(disk, Options.defaults(), true)) {
+        try (Stave loading = Engine.open(disk, Options.defaults(), INLINE)) {
             assertEquals(0, loading.range(null, null).count());
             loading.put(key, new byte[1]);
             assertEquals(1, loading.range(null, null).count());

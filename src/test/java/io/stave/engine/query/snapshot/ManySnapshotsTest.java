@@ -1,5 +1,6 @@
 package io.stave.engine.query.snapshot;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -47,7 +48,7 @@ class ManySnapshotsTest {
 
     private final SimulatedDirectory disk = new SimulatedDirectory();
     private final GateDirectory directory = new GateDirectory(disk);
-    private final Stave store = Engine.open(directory, OPTIONS, true);
+    private final Stave store = Engine.open(directory, OPTIONS, INLINE);
     private final TypedStave<Integer, Integer> table = store.space("t").typed(Codec.INTEGER, Codec.INTEGER);
 
     @AfterEach

@@ -1,5 +1,6 @@
 package io.stave.engine.query.snapshot;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -48,7 +49,7 @@ class SnapshotDamageTest {
     private final Stave store = Engine.open(
             directory,
             Options.defaults().segmentLength(4096).durability(Durability.OS).mergePolicy(MergePolicy.manual()),
-            true);
+            INLINE);
 
     @AfterEach
     void assertNoLeaks() {

@@ -1,5 +1,6 @@
 package io.stave.engine.query.snapshot;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -46,7 +47,7 @@ class SnapshotFilesTest {
                         .segmentLength(segmentLength)
                         .durability(Durability.OS)
                         .mergePolicy(MergePolicy.manual()),
-                true);
+                INLINE);
     }
 
     private void reopen(int segmentLength) {

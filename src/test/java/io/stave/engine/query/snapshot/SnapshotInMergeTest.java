@@ -1,5 +1,7 @@
 package io.stave.engine.query.snapshot;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -39,7 +41,7 @@ class SnapshotInMergeTest {
 
     private final SimulatedDirectory disk = new SimulatedDirectory();
     private final GateDirectory directory = new GateDirectory(disk);
-    private final Stave store = Engine.open(directory, OPTIONS, false);
+    private final Stave store = Engine.open(directory, OPTIONS, THREADED);
     private final Map<String, Long> now = new TreeMap<>();
     private final List<Snapshot> snapshots = new ArrayList<>();
     private final List<Map<String, Long>> expected = new ArrayList<>();
@@ -162,7 +164,7 @@ class SnapshotInMergeTest {
             meanwhile.getAndSet(() -> {}).run();
             return Instant.EPOCH;
         };
-        try (Stave inline = Engine.open(other, OPTIONS.clock(clock), true)) {
+        try (Stave inline = Engine.open(other, OPTIONS.clock(clock), INLINE)) {
             for (int i = 0; i < KEYS; i++) {
                 inline.put(Keys.key(i % 5), Keys.value(i, 900));
             }

@@ -1,5 +1,7 @@
 package io.stave.engine.query.snapshot;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+import static io.stave.engine.support.TestSettings.THREADED;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -53,7 +55,7 @@ class SnapshotLimitsTest {
 
     private final SimulatedDirectory disk = new SimulatedDirectory();
     private final GateDirectory directory = new GateDirectory(disk);
-    private final Stave store = Engine.open(directory, OPTIONS, true);
+    private final Stave store = Engine.open(directory, OPTIONS, INLINE);
 
     @AfterEach
     void assertNoLeaks() {
@@ -239,7 +241,7 @@ class SnapshotLimitsTest {
         log.setUseParentHandlers(false);
         Level before = log.getLevel();
         log.setLevel(Level.WARNING);
-        Stave concurrent = Engine.open(new GateDirectory(new SimulatedDirectory()), OPTIONS, false);
+        Stave concurrent = Engine.open(new GateDirectory(new SimulatedDirectory()), OPTIONS, THREADED);
         try {
             for (int i = 0; i < 100; i++) {
                 concurrent.put(key(i), new byte[20]);

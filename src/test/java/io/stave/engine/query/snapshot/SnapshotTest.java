@@ -1,5 +1,6 @@
 package io.stave.engine.query.snapshot;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -51,7 +52,7 @@ class SnapshotTest {
     private final SimulatedDirectory disk = new SimulatedDirectory();
     private final GateDirectory directory = new GateDirectory(disk);
     private final TestClock clock = new TestClock(1);
-    private final Stave store = Engine.open(directory, OPTIONS.clock(clock), true);
+    private final Stave store = Engine.open(directory, OPTIONS.clock(clock), INLINE);
 
     @AfterEach
     void assertNoLeaks() {

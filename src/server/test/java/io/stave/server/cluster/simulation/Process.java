@@ -1,5 +1,7 @@
 package io.stave.server.cluster.simulation;
 
+import static io.stave.engine.support.TestSettings.INLINE;
+
 import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.error.InvokeTimeoutException;
@@ -70,7 +72,7 @@ import org.jspecify.annotations.Nullable;
 final class Process {
 
     /** Stays empty, because {@link SimulatedRaft} keeps the entries. */
-    private static final Stave NO_LOG = Engine.open(new SimulatedDirectory(), Options.defaults(), true);
+    private static final Stave NO_LOG = Engine.open(new SimulatedDirectory(), Options.defaults(), INLINE);
 
     private static final Path NOWHERE = Path.of("simulated");
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
@@ -244,7 +246,7 @@ final class Process {
     }
 
     static Stave store(SimulatedDirectory data, Options options) {
-        return Engine.open(data, options.segmentLength(1 << 16).mergePolicy(MergePolicy.manual()), true);
+        return Engine.open(data, options.segmentLength(1 << 16).mergePolicy(MergePolicy.manual()), INLINE);
     }
 
     /** The peers that keep copies of this node's hand-offs. */

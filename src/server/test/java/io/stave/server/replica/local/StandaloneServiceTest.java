@@ -1,5 +1,6 @@
 package io.stave.server.replica.local;
 
+import static io.stave.engine.support.TestSettings.INLINE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -126,11 +127,11 @@ class StandaloneServiceTest {
     @Test
     void startupAndStatisticsDoNotWaitForTheKeydir() throws IOException {
         Path path = directory.resolve("large");
-        try (Stave store = Engine.open(RealDirectory.create(path), Options.defaults(), true)) {
+        try (Stave store = Engine.open(RealDirectory.create(path), Options.defaults(), INLINE)) {
             store.put(KEY.stored(), bytes("value"));
             StoreInternals.saveImage(store);
         }
-        Stave store = Engine.open(RealDirectory.open(path), Options.defaults(), true);
+        Stave store = Engine.open(RealDirectory.open(path), Options.defaults(), INLINE);
         service.close();
 
         service = new StandaloneService(() -> store, directory.resolve("checkpoint"), InstantSource.system(), Map.of());

@@ -1,11 +1,10 @@
-package io.stave.engine.recovery;
+package io.stave.engine.common;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.StoreClosedException;
-import io.stave.engine.common.Scheduler;
 import io.stave.engine.support.Background;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;

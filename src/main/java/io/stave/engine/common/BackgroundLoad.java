@@ -1,27 +1,25 @@
-package io.stave.engine.recovery;
+package io.stave.engine.common;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.StaveException;
 import io.stave.StoreClosedException;
 import io.stave.StoreIOException;
-import io.stave.engine.common.Scheduler;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import io.stave.engine.lock.Platform;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Runs a deferred {@link KeydirLoad} in the background, with support for waiting and cancellation. Thread-safe. */
-final class BackgroundLoad {
+/** Runs a deferred load of the keydir in the background. It can be awaited and cancelled. Thread-safe. */
+public class BackgroundLoad {
 
-    /** The load, or a part of it. */
+    /** The load itself. */
     @FunctionalInterface
-    interface Step {
+    public interface Step {
         void run() throws IOException;
     }
 
@@ -31,9 +29,6 @@ final class BackgroundLoad {
     private volatile boolean complete;
     private volatile boolean cancelled;
     private volatile boolean urgent;
-
-    /** In inline mode, the load until it starts. The first caller that waits runs it. */
-    private final AtomicReference<@Nullable Runnable> unstarted = new AtomicReference<>();
 
     private final Mutex mutex = new Mutex(LockRank.WORKER);
 
@@ -49,20 +44,15 @@ final class BackgroundLoad {
     }
 
     /** Marks the load as complete when there is nothing to load. */
-    void skip() {
+    public void skip() {
         complete = true;
     }
 
     /** Starts {@code load}. On success, waiters are released and {@code then} runs. On failure, {@code failed} runs. */
-    void start(Step load, Runnable then, Consumer<Throwable> failed) {
+    public void start(Step load, Runnable then, Consumer<Throwable> failed) {
         mutex.lock();
         try {
-            Runnable body = () -> run(load, then, failed);
-            if (scheduler.isInline()) {
-                unstarted.set(body);
-                return;
-            }
-            task = scheduler.start("stave-keydir", body);
+            task = scheduler.start("stave-keydir", () -> run(load, then, failed));
         } finally {
             mutex.unlock();
         }
@@ -82,15 +72,6 @@ final class BackgroundLoad {
             } finally {
                 fail(e);
             }
-        }
-    }
-
-    /** Runs a part of the load on the calling thread, and reports a failure as {@link #await} would. */
-    void runStep(Step step) {
-        try {
-            step.run();
-        } catch (IOException e) {
-            throw translate(e);
         }
     }
 
@@ -114,7 +95,7 @@ final class BackgroundLoad {
     }
 
     /** Wakes the callers of {@link #awaitUntil}. */
-    void progressed() {
+    public void progressed() {
         mutex.lock();
         try {
             mutex.signalAll();
@@ -124,19 +105,19 @@ final class BackgroundLoad {
     }
 
     /** Records that a caller is waiting for the load, and not just background work. */
-    void hurry() {
+    public void hurry() {
         if (!urgent) {
             urgent = true;
             progressed();
         }
     }
 
-    boolean isUrgent() {
+    public boolean isUrgent() {
         return urgent && !complete;
     }
 
     /** Leaves the processor to the application, until the load becomes urgent or is cancelled. */
-    void pause(long nanos) {
+    public void pause(long nanos) {
         mutex.lock();
         try {
             long deadline = Platform.nanoTime() + nanos;
@@ -148,22 +129,18 @@ final class BackgroundLoad {
         }
     }
 
-    boolean isComplete() {
+    public boolean isComplete() {
         return complete;
     }
 
-    void await() {
+    public void await() {
         if (!complete) {
-            Runnable body = unstarted.getAndSet(null);
-            if (body != null) {
-                body.run();
-            }
             awaitUntil(() -> complete);
         }
     }
 
     /** Waits uninterruptibly for a condition (I13). Throws if the load fails or is cancelled first. */
-    void awaitUntil(BooleanSupplier condition) {
+    public void awaitUntil(BooleanSupplier condition) {
         mutex.lock();
         try {
             while (!condition.getAsBoolean()) {
@@ -178,7 +155,7 @@ final class BackgroundLoad {
     }
 
     /** Called by the loading threads for each record. */
-    void checkCancelled() {
+    public void checkCancelled() {
         if (cancelled) {
             throw ended();
         }
@@ -193,12 +170,11 @@ final class BackgroundLoad {
         }
     }
 
-    void cancel() {
+    public void cancel() {
         CompletableFuture<?> running;
         mutex.lock();
         try {
             cancelled = true;
-            unstarted.set(null);
             running = task;
             mutex.signalAll();
         } finally {
@@ -208,7 +184,7 @@ final class BackgroundLoad {
     }
 
     /** Whether it has neither completed nor failed. */
-    boolean isRunning() {
+    public boolean isRunning() {
         return !complete && !cancelled;
     }
 }
