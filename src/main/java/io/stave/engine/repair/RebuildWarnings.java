@@ -63,7 +63,10 @@ final class RebuildWarnings {
                     && merged.segment(predecessor).isEmpty();
             return !obsolete && !files.segments().containsKey(predecessor);
         }
-        // The first segment of an open names no predecessor, but continues its sequences.
+        // The first segment of an open names no predecessor, but continues its sequences. A repair skips one.
+        if (merged != null && segment.baseSequence() - 1 == merged.sequenceCeiling()) {
+            return false;
+        }
         long known = merged == null ? lastSequence : Math.max(lastSequence, ManifestEditor.lastKnownSequence(merged));
         long skipped = segment.baseSequence() - 1 - known;
         return skipped > 0
