@@ -7,8 +7,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.pitest.classinfo.ClassName;
@@ -26,6 +28,8 @@ final class RandomMutants {
 
     /** Methods that the compiler writes, or that only describe. */
     private static final Pattern IGNORED_METHOD = Pattern.compile("<clinit>|toString|hashCode|equals|values|\\$values");
+
+    private static final Pattern GENERATED_LINE = Pattern.compile("assert .*|(\\w+ )?record .*|}|(} catch|try) \\(.*");
 
     private static final Path SOURCES = Path.of("src", "main", "java");
 
@@ -46,9 +50,25 @@ final class RandomMutants {
                         .forEach(type -> all.addAll(mutater.findMutations(ClassName.fromString(type))));
             }
         }
-        all.removeIf(mutant -> line(mutant).startsWith("assert "));
+        Set<String> seen = new HashSet<>();
+        all.removeIf(mutant -> isGenerated(mutant) || (isInFinally(mutant) && !seen.add(place(mutant))));
         Collections.shuffle(all, new Random(seed));
         return all;
+    }
+
+    /** PIT's own runner leaves these out too: assertions, accessors of records, and the code of try-with-resources. */
+    private static boolean isGenerated(MutationDetails mutant) {
+        return GENERATED_LINE.matcher(line(mutant)).matches()
+                || mutant.getDescription().endsWith("Throwable::addSuppressed");
+    }
+
+    /** The compiler copies such a block for each exit. Only the first copy counts. */
+    private static boolean isInFinally(MutationDetails mutant) {
+        return line(mutant, -1).equals("} finally {");
+    }
+
+    private static String place(MutationDetails mutant) {
+        return mutant.getClassName() + ":" + mutant.getLineNumber() + " " + mutant.getDescription();
     }
 
     /** Writes a mutant's class into a directory that goes first on the class path. */
@@ -65,11 +85,15 @@ final class RandomMutants {
     }
 
     static String line(MutationDetails mutant) {
+        return line(mutant, 0);
+    }
+
+    private static String line(MutationDetails mutant, int offset) {
         Path source = SOURCES.resolve(mutant.getClassName().getPackage().asInternalName())
                 .resolve(mutant.getFilename());
         try {
             return Files.readAllLines(source)
-                    .get(Math.max(1, mutant.getLineNumber()) - 1)
+                    .get(Math.max(1, mutant.getLineNumber() + offset) - 1)
                     .strip();
         } catch (IOException e) {
             throw new UncheckedIOException(e);

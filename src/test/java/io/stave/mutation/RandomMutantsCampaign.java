@@ -32,8 +32,8 @@ import org.pitest.mutationtest.engine.MutationDetails;
  * otherwise take most of the time. A mutant counts as killed only if a seed fails with it alone.
  *
  * <p>{@code stave.test.seed} draws the sample, and {@code stave.mutants.count} is its size. Each outcome is appended to
- * a file in {@code target}, so the same seed resumes, and a higher count extends the sample.
- * {@code stave.mutants.jobs} is the number of processes.
+ * a file in {@code target}, so the same seed resumes, and a higher count extends the sample. {@code stave.mutants.jobs}
+ * is the number of processes.
  */
 class RandomMutantsCampaign {
 
@@ -137,7 +137,8 @@ class RandomMutantsCampaign {
         for (MutationDetails mutant : all) {
             List<MutationDetails> group = groups.stream()
                     .filter(other -> other.size() < MAX_GROUP)
-                    .filter(other -> other.stream().noneMatch(m -> m.getClassName().equals(mutant.getClassName())))
+                    .filter(other ->
+                            other.stream().noneMatch(m -> m.getClassName().equals(mutant.getClassName())))
                     .findFirst()
                     .orElseGet(ArrayList::new);
             if (group.isEmpty()) {

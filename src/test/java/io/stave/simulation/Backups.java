@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -8,6 +9,7 @@ import io.stave.CheckpointFile;
 import io.stave.CheckpointOptions;
 import io.stave.CheckpointReport;
 import io.stave.ReadOnlyStave;
+import io.stave.Stave;
 import io.stave.StoreClosedException;
 import io.stave.StoreIOException;
 import io.stave.engine.StoreInternals;
@@ -22,13 +24,28 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Checkpoints, which are uploaded by the identities of their files into one bucket that all forks share. */
 final class Backups {
 
+    private enum Call {
+        BLOCKING,
+        ASYNCHRONOUS,
+        FOR_UPLOAD,
+        FOR_REPLICA
+    }
+
     private record Pending(
-            CompletableFuture<CheckpointReport> report, SimulatedDirectory target, Value[] state, long version) {}
+            CompletableFuture<CheckpointReport> report,
+            SimulatedDirectory target,
+            ProcessDirectory access,
+            BooleanSupplier sourceFailed,
+            boolean update,
+            boolean link,
+            Value[] state,
+            long version) {}
 
     private record Backup(CheckpointReport report, Value[] state) {}
 
@@ -69,13 +86,37 @@ final class Backups {
         previous = null;
         CheckpointOptions options =
                 CheckpointOptions.defaults().verify(dice.oneIn(2)).link(dice.oneIn(2));
-        boolean waits = !dice.oneIn(3);
-        run.log((waits ? "checkpoint " : "checkpointAsync ") + options + (updates ? " into the last one" : ""));
+        take(
+                dice.of(Call.BLOCKING, Call.BLOCKING, Call.ASYNCHRONOUS, Call.ASYNCHRONOUS, dice.of(Call.values())),
+                target,
+                updates,
+                options);
+    }
+
+    /** More than may be unfinished. */
+    void many() {
+        for (int i = 0; i < 20 && backups.size() < 10 && Operation.MANY_CHECKPOINTS.suits(run.configuration); i++) {
+            take(Call.ASYNCHRONOUS, new SimulatedDirectory(), false, CheckpointOptions.defaults());
+        }
+    }
+
+    private void take(Call call, SimulatedDirectory target, boolean updates, CheckpointOptions options) {
+        run.log("checkpoint, " + call + ", " + options + (updates ? " into the last one" : ""));
         ProcessDirectory access = run.host.access(target);
-        CompletableFuture<CheckpointReport> report = waits
-                ? CompletableFuture.completedFuture(StoreInternals.checkpoint(run.host.store(), access, options))
-                : StoreInternals.checkpointAsync(run.host.store(), access, options);
-        pending.add(new Pending(report, target, run.history.current(), run.history.lastVersion()));
+        Stave store = run.host.store();
+        CompletableFuture<CheckpointReport> report =
+                switch (call) {
+                    case BLOCKING -> completedFuture(StoreInternals.checkpoint(store, access, options));
+                    case ASYNCHRONOUS -> StoreInternals.checkpointAsync(store, access, options);
+                    case FOR_UPLOAD, FOR_REPLICA ->
+                        completedFuture(StoreInternals.serverCheckpoint(store, access, call == Call.FOR_UPLOAD));
+                };
+        boolean link = options.link() || call == Call.FOR_UPLOAD || call == Call.FOR_REPLICA;
+        ProcessDirectory source = run.host.process();
+        SimulatedDirectory disk = run.host.disk();
+        BooleanSupplier failed = () -> source.isDead() || disk.failures() > 0;
+        pending.add(new Pending(
+                report, target, access, failed, updates, link, run.history.current(), run.history.lastVersion()));
     }
 
     /** A failure of the destination leaves the old checkpoint or the new one, and does not affect the store. */
@@ -137,6 +178,12 @@ final class Backups {
         run.reachIf(report.kept() > 0, Milestone.CHECKPOINT_UPDATED);
         SimulatedDirectory files = taken.target.afterCrash(CrashState.syncedOnly());
         run.ledger.make(Check.BACKUP_IDENTITY, () -> store(report, files));
+        run.ledger.make(Check.LEAKS, () -> assertEquals(List.of(), taken.access.held(), "after a checkpoint"));
+        if (taken.sourceFailed.getAsBoolean()) {
+            run.ledger.skip(Check.CHECKPOINT_REPORT, "a fault that may have left old files");
+        } else {
+            run.reports.checkpointed(report, taken.target, taken.update, taken.link);
+        }
         checkPreserved(taken.target, files);
         Backup backup = new Backup(report, taken.state);
         verify(backup);
@@ -180,7 +227,11 @@ final class Backups {
     /** Reads an earlier backup again, whose files later uploads may have shared. */
     void verify(Dice dice) {
         if (!backups.isEmpty()) {
-            verify(dice.among(backups));
+            Backup backup = dice.among(backups);
+            verify(backup);
+            if (dice.oneIn(2)) {
+                DamagedBackup.check(run, download(backup), dice);
+            }
         }
     }
 
@@ -201,8 +252,9 @@ final class Backups {
         if (dice.oneIn(2)) {
             run.log("restore the backup of v" + backup.report.version());
             SimulatedDirectory restored = new SimulatedDirectory();
-            SimulatedRestore.run(run.host.access(files), run.host.access(restored));
+            CheckpointReport report = SimulatedRestore.run(run.host.access(files), run.host.access(restored));
             files = restored.afterCrash(CrashState.syncedOnly());
+            run.reports.checkpointed(report, files, false, false);
         } else {
             run.log("download the backup of v" + backup.report.version());
         }

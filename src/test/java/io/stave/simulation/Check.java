@@ -23,13 +23,15 @@ enum Check {
     COUNT(99),
     /** The interrupt flag stays set (I13). */
     INTERRUPT(99),
+    /** A wrong call throws the documented exception. */
+    REFUSAL(99),
 
     /** A reader in another process shows the state of its version. */
     READER(70),
-    /** After a refresh, it can read every blob. */
-    REFRESH(50),
     /** So does a follower's copy. */
     FOLLOWER(70),
+    /** After a refresh, a reader can read every blob. */
+    REFRESH(50),
     /** A follower has to start again only after a fault, or without retention. */
     CHANGES_KEPT(30),
     FEED_OF_PUTS(99),
@@ -38,6 +40,8 @@ enum Check {
 
     /** The files that a crash leaves hold the state of some version, including all durable writes. */
     SURVIVORS(80),
+    /** They include a write whose interval has passed. */
+    INTERVAL(15),
     /** An injected fault explains each exception. */
     NO_EXCEPTION(50),
     /** The log has no exception of an unexpected type. */
@@ -53,8 +57,14 @@ enum Check {
     INTERRUPTED_BACKUP(99),
     /** The checkpoint from before a lossy repair is preserved (I20). */
     PRESERVED_BACKUP(99),
+    /** A damaged backup fails its verification, and is not restored. */
+    DAMAGED_BACKUP(99),
+    /** An open refuses damaged files and leaves them alone, or serves no wrong value. */
+    DAMAGED_OPEN(80),
     /** A repair loses only what the damaged bytes held, and reports each difference that it can know. */
     REPAIR(50),
+    /** It names the injury and nothing else, keeps the damaged files, and leaves nothing to repair. */
+    REPAIR_REPORT(70),
 
     /** An update from a damaged store keeps the checkpoint's intact copies (I20). */
     LAST_COPY(30),
@@ -80,12 +90,21 @@ enum Check {
     /** It has no file that it does not need. */
     IDLE_FILES(20),
 
+    /** {@code Stats} counts each call. */
+    COUNTERS(50),
+    /** Its segments agree with their files. */
+    SEGMENT_STATS(40),
+    MERGE_REPORT(20),
+    CHECKPOINT_REPORT(70),
+    RECOVERY_REPORT(50),
     READ_ONLY_REPORTS(99),
     /** {@code stave verify} finds no anomaly that the simulation has not caused. */
     COMMAND_VERIFY(99),
     /** {@code stave info} and {@code stave hint show} agree with the model. */
     COMMAND_REPORTS(30),
 
+    /** An idle store changes no file. */
+    IDLE_COST(15),
     SIZE_COST(20),
     CLOSE_COST(10),
     SCAN_COST(3),

@@ -7,13 +7,18 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import io.stave.Batch;
 import io.stave.BlobUpload;
 import io.stave.ChangesLostException;
+import io.stave.CheckpointReport;
+import io.stave.Durability;
 import io.stave.MergePlan;
 import io.stave.MergeReport;
+import io.stave.RecoveryReport;
+import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.StoreFullException;
 import io.stave.StoreHealth;
 import io.stave.StoreIOException;
 import io.stave.WriteOptions;
+import io.stave.engine.StoreInternals;
 import io.stave.engine.io.Fault;
 import io.stave.engine.io.SimulatedDirectory;
 import java.io.IOException;
@@ -56,7 +61,7 @@ class ChecksFailTest {
     @ParameterizedTest
     @EnumSource
     void checkFails(Check check) {
-        assertEquals(check, violated(check, (run, dice) -> sabotage(check)));
+        assertViolated(check, (run, dice) -> sabotage(check));
     }
 
     @Test
@@ -66,21 +71,21 @@ class ChecksFailTest {
 
     @Test
     void oldErrorExcusesNoLaterCall() {
-        assertEquals(Check.NO_EXCEPTION, violated(Check.NO_EXCEPTION, (run, dice) -> {
+        assertViolated(Check.NO_EXCEPTION, (run, dice) -> {
             StoreIOException old = injectedError();
             run.host.excuse(old);
             run.host.faults.beginStep();
             run.host.faults.beginStep();
             run.host.excuse(old);
-        }));
+        });
     }
 
     @Test
     void readerThatIsUpToDateHasNoExcuseForALostBlob() {
-        assertEquals(Check.NO_EXCEPTION, violated(Check.NO_EXCEPTION, (run, dice) -> {
+        assertViolated(Check.NO_EXCEPTION, (run, dice) -> {
             Disks.delete(run.host.disk(), putBlob());
             run.reader.catchUp();
-        }));
+        });
     }
 
     @Test
@@ -123,7 +128,7 @@ class ChecksFailTest {
                     case BACKUP_IDENTITY -> this::changeASealedSegment;
                     case INTERRUPTED_BACKUP -> this::interruptAnUpdateWithWrongValues;
                     case PRESERVED_BACKUP -> this::loseAValueWithoutARepair;
-                    case REPAIR -> () -> withWrongValues(Operation.REPAIR);
+                    case REPAIR -> this::repairWithWrongValues;
                     case LAST_COPY -> this::loseTheBackupsFiles;
                     case STRAY_FILE -> () -> withHealth(true, Operation.LOAD, Operation.REPAIR);
                     case FOREIGN_FILE ->
@@ -143,6 +148,17 @@ class ChecksFailTest {
                     case READ_ONLY_REPORTS -> () -> withMissingKey(Operation.READ_ONLY_REPORTS);
                     case COMMAND_VERIFY -> this::damageABlob;
                     case COMMAND_REPORTS -> () -> withMissingKey(Operation.COMMANDS);
+                    case REFUSAL -> this::acceptAnyChunk;
+                    case INTERVAL -> this::ignoreIntervals;
+                    case DAMAGED_BACKUP -> this::damageABackupUnnoticed;
+                    case DAMAGED_OPEN -> this::openWithWrongValues;
+                    case REPAIR_REPORT -> this::damageARunningStoreUnnoticed;
+                    case COUNTERS -> this::freezeCounters;
+                    case SEGMENT_STATS -> this::reportOldSegments;
+                    case MERGE_REPORT -> this::reportAnotherMerge;
+                    case CHECKPOINT_REPORT -> this::reportAnotherCheckpoint;
+                    case RECOVERY_REPORT -> this::repeatTheFirstRecoveryReport;
+                    case IDLE_COST -> this::syncWhileIdle;
                     case SIZE_COST -> this::countAgainAfterEachWrite;
                     case CLOSE_COST -> this::scanAtClose;
                     case SCAN_COST ->
@@ -155,12 +171,13 @@ class ChecksFailTest {
 
     // ---- the run
 
-    private Check violated(Check check, BiConsumer<Simulation, Dice> script) {
+    private void assertViolated(Check check, BiConsumer<Simulation, Dice> script) {
         Throwable failure = simulate(check, script);
         while (failure != null && !(failure instanceof Check.Violation) && failure.getCause() != null) {
             failure = failure.getCause();
         }
-        return assertInstanceOf(Check.Violation.class, failure, String.valueOf(failure)).check;
+        String text = String.valueOf(failure);
+        assertEquals(check, assertInstanceOf(Check.Violation.class, failure, text).check, text);
     }
 
     /** Runs a script on a store that has all keys. */
@@ -271,6 +288,22 @@ class ChecksFailTest {
         repeat(Operation.CHECKPOINT, Operation.IDLE);
     }
 
+    private void openWithWrongValues() {
+        falsifyValues();
+        SimulatedDirectory files = run.host.copy();
+        for (int i = 0; i < MAX_TRIES; i++) {
+            run.repairs.openDamaged(files, new Injury(run, run.host.copy(), dice));
+        }
+    }
+
+    private void repairWithWrongValues() {
+        falsifyValues();
+        run.repairs.compare(
+                run.store(),
+                List.of(new RepairReport(run).dryRun(run.host.copy())),
+                new Injury(run, run.host.copy(), dice));
+    }
+
     // ---- a store that lies
 
     private static <T> T lying(Class<T> type, T target, String method, Lie lie) {
@@ -307,6 +340,61 @@ class ChecksFailTest {
 
     private static Object refuse() {
         throw new StoreFullException("a file", 1, 0);
+    }
+
+    private void acceptAnyChunk() {
+        withLie(
+                "beginUpload",
+                (store, in, truth) -> lying(BlobUpload.class, (BlobUpload) truth.call(), "write", (s, i, t) -> null),
+                Operation.MISUSE);
+    }
+
+    private void ignoreIntervals() {
+        WriteOptions unsynced = WriteOptions.defaults().durability(Durability.OS);
+        Lie lazy = (store, in, truth) ->
+                in[0] instanceof byte[] key ? store.put(key, (byte[]) in[1], unsynced) : truth.call();
+        withLie("put", lazy, Operation.INTERVAL);
+    }
+
+    private void freezeCounters() {
+        Stats frozen = run.store().stats();
+        withLie("stats", (store, in, truth) -> frozen, Operation.COUNTERS);
+    }
+
+    private void reportOldSegments() {
+        Stats before = run.store().stats();
+        putAll();
+        withLie("stats", (store, in, truth) -> before, Operation.SEGMENT_STATS);
+    }
+
+    private void reportAnotherMerge() {
+        Lie twice = (store, in, truth) -> {
+            store.merge();
+            return truth.call();
+        };
+        withLie("merge", twice, Operation.REOPEN, Operation.LOAD, Operation.MERGE);
+    }
+
+    private void reportAnotherCheckpoint() {
+        SimulatedDirectory target = new SimulatedDirectory();
+        CheckpointReport report = StoreInternals.checkpoint(run.host.store(), run.host.access(target));
+        Disks.delete(target, Disks.list(target, ".seg").get(0));
+        run.reports.checkpointed(report, target, false, true);
+    }
+
+    private void repeatTheFirstRecoveryReport() {
+        RecoveryReport first = run.store().recoveryReport();
+        withLie("recoveryReport", (store, in, truth) -> first, Operation.REOPEN);
+    }
+
+    private void syncWhileIdle() {
+        var unused = run.scheduler.start(() -> {
+            for (int i = 0; i < 100; i++) {
+                run.hardware.call(Fault.Call.FORCE, "a file", 0);
+                run.scheduler.sleep(Duration.ofMillis(500).toNanos());
+            }
+        });
+        run.promises.settle(dice);
     }
 
     private void ignoreTimeToLive() {
@@ -402,6 +490,19 @@ class ChecksFailTest {
     private void throwAnotherErrorThanTheInjectedOne() {
         run.host.excuse(injectedError());
         run.host.excuse(new StoreIOException("reading failed", new IOException("Input/output error")));
+    }
+
+    private void damageABackupUnnoticed() {
+        SimulatedDirectory target = new SimulatedDirectory();
+        StoreInternals.checkpoint(run.host.store(), run.host.access(target));
+        target.flip(Disks.list(target, ".seg").get(0), 100);
+        DamagedBackup.check(run, target, dice);
+    }
+
+    private void damageARunningStoreUnnoticed() {
+        run.host.restartWithoutFaults(dice);
+        run.host.disk().flip(Disks.list(run.host.disk(), ".seg").get(0), 70);
+        new RepairReport(run).inspectRunningStore(dice);
     }
 
     private void leakAFile() {

@@ -5,6 +5,7 @@ import io.stave.Durability;
 import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.Stave;
+import io.stave.engine.common.Delays;
 import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.IndexMemory;
 import io.stave.engine.common.IndexSettings;
@@ -152,6 +153,11 @@ record Configuration(
                         volumeBytes == LARGE_VOLUME && keys < 1000 && dice.oneIn(3)
                                 ? dice.of(600, 5000)
                                 : Stave.MAX_VALUE_LENGTH)
+                .withDelays(new Delays(
+                        Delays.DEFAULT.idleNanos(),
+                        dice.of(0L, Delays.DEFAULT.hintCheckNanos()),
+                        Delays.DEFAULT.deletionPauseFactor(),
+                        Delays.DEFAULT.closeNanos()))
                 .withWarmUp(new WarmUpSettings(dice.of(0, 2, 20), 1 << 10, kept -> spareMemory(), new WarmUpQueue()));
     }
 

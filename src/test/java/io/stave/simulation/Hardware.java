@@ -20,6 +20,7 @@ final class Hardware {
     private @Nullable Thread measured;
     private long reads;
     private long blobsCreated;
+    private long changes;
 
     Hardware(Simulation run) {
         this.run = run;
@@ -33,6 +34,7 @@ final class Hardware {
         if (call == Call.READ) {
             countRead();
         }
+        scheduler.progressed();
         blobsCreated += call == Call.CREATE && name.endsWith(".blob") ? 1 : 0;
         boolean syncs = call == Call.FORCE || call == Call.FORCE_NAMES;
         if (syncs) {
@@ -41,6 +43,7 @@ final class Hardware {
             scheduler.spend(CACHED_NANOS);
         }
         if (CHANGES.contains(call) && !name.startsWith("STATS")) {
+            changes++;
             run.trace(() -> call + " " + name + (position == 0 ? "" : " at " + position));
         }
     }
@@ -71,6 +74,11 @@ final class Hardware {
         return configuration.lendsMappings();
     }
 
+    /** The number of calls that have changed or synced a file, except {@code STATS}. */
+    long changes() {
+        return changes;
+    }
+
     long blobsCreated() {
         return blobsCreated;
     }
@@ -89,6 +97,7 @@ final class Hardware {
     }
 
     private void countRead() {
+        scheduler.progressed();
         reads += Thread.currentThread() == measured ? 1 : 0;
     }
 }

@@ -50,6 +50,9 @@ final class Host implements StoreListener {
     private boolean closing;
     private boolean powerFails;
 
+    /** Whether a close without any fault has left the files. */
+    private boolean closedCleanly;
+
     /** Counts the events after which a follower may have to start again. */
     private int disruptions;
 
@@ -250,6 +253,7 @@ final class Host implements StoreListener {
         if (clean) {
             run.history.durableUpTo(run.history.lastVersion());
         }
+        closedCleanly = clean && faults.hindrance() == null;
         endProcess(dice);
     }
 
@@ -319,7 +323,7 @@ final class Host implements StoreListener {
     void replaceDisk(SimulatedDirectory files) {
         run.reader.close();
         run.uploads.forget();
-
+        closedCleanly = false;
         inDoubt.clear();
         disk = files;
         process = newProcess();
@@ -340,6 +344,7 @@ final class Host implements StoreListener {
         if (mayFail && run.includes(Operation.CLOCK_JUMP) && dice.oneIn(2)) {
             shiftClock(dice);
         }
+        SimulatedDirectory found = disk;
         for (boolean first = mayFail; store == null; first = false) {
             if (first && run.includes(Operation.POWER_CUT) && dice.oneIn(6)) {
                 crashSoon(dice, true);
@@ -353,10 +358,12 @@ final class Host implements StoreListener {
                 store = Engine.open(process, options.createIfMissing(!exists || dice.oneIn(2)), settings);
                 StoreInternals.onCommit(store, run.commits);
                 new Survivors(run, before, inDoubt).enter();
+                found = before;
             } catch (StaveException e) {
                 excuse(e);
                 assertNotNull(faults.disturbance(), () -> "cannot open a store that has filled its own disk: " + e);
                 run.reach(Milestone.FAILED_OPEN);
+                closedCleanly = false;
                 heal();
                 endProcess(dice);
             }
@@ -364,6 +371,10 @@ final class Host implements StoreListener {
         inDoubt.clear();
         disruptions += faults.isCrowded() ? 1 : 0;
         faults.opened(disk.used() + disk.free() < volumeBytes);
+        if (dice.oneIn(4)) { // it waits for the keydir
+            SimulatedDirectory files = found;
+            run.tolerating(() -> run.reports.opened(run.store().recoveryReport(), files, closedCleanly));
+        }
     }
 
     /** Ends all threads, whatever state the run is in. */

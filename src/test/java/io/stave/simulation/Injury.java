@@ -1,32 +1,30 @@
 package io.stave.simulation;
 
 import io.stave.engine.format.manifest.ManifestFile;
-import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.io.SimulatedDirectory;
-import io.stave.simulation.KeyUniverse.Span;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.BitSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Damages the files of a closed store, and knows which keys the damaged bytes held. A repair may lose no others. */
 final class Injury {
 
-    /** A record as it was before the damage. It applies to the keys from {@code first} to before {@code end}. */
-    private record Stored(
-            RecordKind kind, int offset, int length, long sequence, boolean continues, int first, int end) {}
-
     private final Simulation run;
     private final SimulatedDirectory files;
-    private final Map<String, List<Stored>> segments = new TreeMap<>();
+    private final Map<String, List<SegmentRecord>> segments = new TreeMap<>();
+    private final Set<String> touched = new HashSet<>();
+    private final boolean losesManifest;
+    private boolean losesSegment;
+    private boolean mayHaveLostDrop;
     private final BitSet held = new BitSet();
     private final BitSet afterCut = new BitSet();
 
@@ -39,19 +37,44 @@ final class Injury {
     Injury(Simulation run, SimulatedDirectory files, Dice dice) {
         this.run = run;
         this.files = files;
-        Disks.list(files, ".seg").forEach(name -> segments.put(name, records(name)));
-        boolean losesManifest = dice.oneIn(2) && segments.size() > 1; // or nothing may show that this was a store
+        Disks.list(files, ".seg").forEach(name -> segments.put(name, SegmentRecord.list(run.keys, files, name)));
+        this.losesManifest = dice.oneIn(2) && segments.size() > 1; // or nothing may show that this was a store
         List<String> blobs = Disks.list(files, ".blob");
         if (!blobs.isEmpty() && dice.oneIn(5)) {
             deleteBlob(dice.among(blobs));
         } else if (!segments.isEmpty() && !dice.oneIn(4)) {
-            damageSegment(losesManifest, dice);
+            damageSegment(dice);
+            if (dice.oneIn(4)) {
+                damageSegment(dice);
+            }
         }
         if (losesManifest && dice.oneIn(2)) {
             delete(ManifestFile.NAME);
         } else if (losesManifest) {
             run.repairs.flip(files, ManifestFile.NAME, dice);
         }
+    }
+
+    /** Whether it has left all segments intact. */
+    boolean isEmpty() {
+        return touched.isEmpty();
+    }
+
+    boolean touches(String name) {
+        return touched.contains(name);
+    }
+
+    boolean hasLostSegment() {
+        return losesSegment;
+    }
+
+    boolean hasLostManifest() {
+        return losesManifest;
+    }
+
+    /** False if a hint shows that the lost bytes were the record of a key. */
+    boolean mayHaveLostDrop() {
+        return mayHaveLostDrop;
     }
 
     /** Whether the damaged record or the deleted file applies to this key. */
@@ -67,32 +90,39 @@ final class Injury {
     private void deleteBlob(String blob) {
         long id = Long.parseLong(blob.substring(0, blob.indexOf('.')), 16);
         segments.forEach((name, records) -> {
-            ByteBuffer content = content(name);
-            for (Stored record : records) {
-                int at = record.offset;
-                if (record.kind == RecordKind.BLOB
+            ByteBuffer content = SegmentRecord.content(files, name);
+            for (SegmentRecord record : records) {
+                int at = record.offset();
+                if (record.kind() == RecordKind.BLOB
                         && content.getLong(at + RecordFormat.headLength(content, at)) == id) {
-                    held.set(record.first, record.end);
+                    held.set(record.first(), record.end());
                 }
             }
         });
         delete(blob);
     }
 
-    private void damageSegment(boolean losesManifest, Dice dice) {
+    private void damageSegment(Dice dice) {
         String name = List.copyOf(segments.keySet()).get(segments.size() - dice.upTo(segments.size()));
         String hint = name.replace(".seg", ".hint");
+        if (!touched.add(name)) {
+            return;
+        }
+        run.repairs.injuredSegments.add(name);
         segment = name;
         original = Disks.read(files, name);
         if (dice.oneIn(4)) {
             delete(hint);
         }
+        mayHaveLostDrop |= Disks.list(files, hint).isEmpty() || run.repairs.hasDamagedCache(hint) || losesManifest;
         // Nothing can show that the end of the log is missing, unless a hint or the MANIFEST describes it.
         if (dice.oneIn(5)
                 && !Disks.list(files, hint).isEmpty()
                 && !(losesManifest && run.repairs.hasDamagedCache(hint))) {
-            segments.get(name).forEach(record -> held.set(record.first, record.end));
+            segments.get(name).forEach(record -> held.set(record.first(), record.end()));
             cutAt(name, 0);
+            mayHaveLostDrop = true;
+            losesSegment = true;
             delete(name);
         } else {
             flipInRecord(name, dice);
@@ -101,72 +131,41 @@ final class Injury {
 
     /** Each kind of record is equally likely, since the rare ones are short. The header counts as one. */
     private void flipInRecord(String name, Dice dice) {
-        List<Stored> records = segments.get(name);
-        Map<RecordKind, List<Stored>> byKind = new TreeMap<>();
+        List<SegmentRecord> records = segments.get(name);
+        Map<RecordKind, List<SegmentRecord>> byKind = new TreeMap<>();
         byKind.put(
-                RecordKind.INVALID, List.of(new Stored(RecordKind.INVALID, 0, SegmentHeader.LENGTH, 0, false, 0, 0)));
+                RecordKind.INVALID,
+                List.of(new SegmentRecord(RecordKind.INVALID, 0, SegmentHeader.LENGTH, 0, false, 0, 0)));
         records.forEach(record ->
-                byKind.computeIfAbsent(record.kind, kind -> new ArrayList<>()).add(record));
-        Stored victim = dice.among(dice.among(List.copyOf(byKind.values())));
-        held.set(victim.first, victim.end);
+                byKind.computeIfAbsent(record.kind(), kind -> new ArrayList<>()).add(record));
+        SegmentRecord victim = dice.among(dice.among(List.copyOf(byKind.values())));
+        held.set(victim.first(), victim.end());
+        mayHaveLostDrop |= victim.kind().scope() != RecordKind.Scope.KEY;
         int index = Math.max(0, records.indexOf(victim));
-        while (index > 0 && records.get(index - 1).continues) {
+        while (index > 0 && records.get(index - 1).continues()) {
             index--;
         }
         cutAt(name, index);
-        int offset = victim.offset + dice.below(victim.length);
+        int offset = victim.offset() + dice.below(victim.length());
         run.log("flip byte " + offset + " of " + name + ", in " + victim);
         files.flip(name, offset);
     }
 
     private void cutAt(String name, int index) {
-        List<Stored> records = segments.get(name);
+        List<SegmentRecord> records = segments.get(name);
         long before = records.subList(0, index).stream()
-                .mapToLong(Stored::sequence)
+                .mapToLong(SegmentRecord::sequence)
                 .max()
                 .orElse(0);
         long from = records.subList(index, records.size()).stream()
-                .mapToLong(Stored::sequence)
+                .mapToLong(SegmentRecord::sequence)
                 .filter(sequence -> sequence > 0)
                 .min()
                 .orElse(before + 1);
         segments.values().stream()
                 .flatMap(List::stream)
-                .filter(record -> record.sequence >= from)
-                .forEach(record -> afterCut.set(record.first, record.end));
-    }
-
-    private ByteBuffer content(String name) {
-        return ByteBuffer.wrap(Disks.read(files, name)).order(ByteOrder.LITTLE_ENDIAN);
-    }
-
-    private List<Stored> records(String name) {
-        ByteBuffer content = content(name);
-        List<Stored> records = new ArrayList<>();
-        int at = SegmentHeader.LENGTH;
-        while (at + RecordFormat.HEADER_LENGTH <= content.limit()
-                && RecordFormat.hasValidHeader(content, at)
-                && at + RecordFormat.claimedLength(content, at) <= content.limit()) {
-            RecordKind kind = RecordFormat.kind(content, at);
-            int length = (int) RecordFormat.claimedLength(content, at);
-            Span keys = keysOf(content, at, kind);
-            long sequence = kind.scope() == RecordKind.Scope.SEGMENT ? 0 : RecordFormat.sequence(content, at);
-            boolean continues = (RecordFormat.flags(content, at) & RecordFormat.CONTINUES) != 0;
-            records.add(new Stored(
-                    kind, at, length, sequence, continues, keys.first(), Math.max(keys.first(), keys.end())));
-            at += length;
-        }
-        return records;
-    }
-
-    private Span keysOf(ByteBuffer content, int at, RecordKind kind) {
-        if (kind == RecordKind.DROP) {
-            Drop drop = Drop.decode(content, at, 0, at);
-            return run.keys.between(drop.range().from(), drop.range().to());
-        }
-        int from = RecordFormat.keyPosition(content, at);
-        byte[] key = Arrays.copyOfRange(content.array(), from, from + RecordFormat.keyLength(content, at));
-        return run.keys.between(key, kind.scope() == RecordKind.Scope.KEY ? Arrays.copyOf(key, key.length + 1) : key);
+                .filter(record -> record.sequence() >= from)
+                .forEach(record -> afterCut.set(record.first(), record.end()));
     }
 
     private void delete(String name) {

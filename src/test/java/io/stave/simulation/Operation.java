@@ -33,6 +33,7 @@ enum Operation {
     CACHE(20, 1, YoungData::cache),
     LOG(10, 1, YoungData::log),
     UPLOAD(25, 5, (run, dice) -> run.uploads.use(dice)),
+    MISUSE(20, 2, (run, dice) -> new Misuse(run, dice).any()),
     HANDLE(40, 10, (run, dice) -> run.handles.use(dice)),
 
     READ(100, 12, (run, dice) -> run.check(store -> run.reads.any("read", store, run.workload.key(dice), dice))),
@@ -48,9 +49,13 @@ enum Operation {
     FOLLOW(40, 8, (run, dice) -> run.followers.use(dice)),
     READ_PUTS(10, 2, (run, dice) -> run.followers.readPuts()),
     READ_ONLY_REPORTS(30, 1, (run, dice) -> run.promises.readOnlyReports(dice)),
+    COUNTERS(30, 3, (run, dice) -> run.reports.counters(dice)),
+    SEGMENT_STATS(40, 2, (run, dice) -> run.reports.segments()),
+    DRY_RUN(15, 1, (run, dice) -> new RepairReport(run).inspectRunningStore(dice)),
     COMMANDS(2, 1, (run, dice) -> Inspectors.check(run)),
 
     SYNC(30, 2, (run, dice) -> run.promises.sync()),
+    INTERVAL(30, 2, (run, dice) -> run.promises.interval(dice)),
     MERGE(50, 3, (run, dice) -> run.promises.mergeAll(dice)),
     MERGE_SOME(40, 3, (run, dice) -> run.promises.mergeSome(dice)),
     IDLE(70, 6, (run, dice) -> run.idle(Duration.ofMillis(dice.upTo(dice.oneIn(10) ? 100_000 : 5_000)))),
@@ -59,6 +64,7 @@ enum Operation {
     CLOSE_UNDER_LOAD(20, 3, (run, dice) -> run.host.closeUnderLoad(dice)),
     SHORT_PROCESS(20, 2, Costs::shortProcess),
     CHECKPOINT(40, 4, (run, dice) -> run.backups.checkpoint(dice)),
+    MANY_CHECKPOINTS(3, 1, (run, dice) -> run.backups.many()),
     READ_BACKUP(60, 1, (run, dice) -> run.backups.verify(dice)),
     FORK(30, 1, (run, dice) -> run.backups.fork(dice)),
     ROLL_BACK(10, 2, (run, dice) -> run.backups.rollBack(dice)),
@@ -82,8 +88,8 @@ enum Operation {
     static final Set<Operation> EVENTS = EnumSet.of(DROP, MANY_DROPS, FORK, ROLL_BACK, CLOCK_JUMP, LOSE_CACHES, REPAIR);
 
     /** The other ways to look at the store, one of which often follows an event, whether or not the run includes it. */
-    static final List<Operation> INSPECTIONS =
-            List.of(COUNT, POLL_SIZE, FOLLOW, READ_ONLY_REPORTS, COMMANDS, MERGE, CHECKPOINT, REPAIR, READ_ALL);
+    static final List<Operation> INSPECTIONS = List.of(
+            COUNT, POLL_SIZE, FOLLOW, READ_ONLY_REPORTS, SEGMENT_STATS, COMMANDS, MERGE, CHECKPOINT, REPAIR, READ_ALL);
 
     /** Each of these puts values. */
     static final List<Operation> SOURCES = List.of(
@@ -120,6 +126,8 @@ enum Operation {
             case SET_EXPIRY, RELATIVE_EXPIRY, CACHE, CLOCK_JUMP -> configuration.expiringPercent() > 0;
             case KEEP_SCANNING, COMMANDS -> configuration.expiringPercent() == 0;
             case LOSE_CACHES, SHORT_PROCESS -> configuration.savesImage();
+            case INTERVAL -> configuration.stallRate() == 0;
+            case MANY_CHECKPOINTS -> configuration.keys() <= 40 && configuration.valueLength() <= 600;
             case FOLLOW -> configuration.keepsChanges();
             default -> true;
         };

@@ -4,8 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.Durability;
 import io.stave.MergePlan;
 import io.stave.MergePolicy;
+import io.stave.MergeReport;
 import io.stave.ReadOnlyStave;
 import io.stave.SegmentStats;
 import io.stave.Stats;
@@ -13,6 +15,7 @@ import io.stave.Stave;
 import io.stave.StoreHealth;
 import io.stave.StoredRecord;
 import io.stave.engine.ReadOnlyEngine;
+import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.simulation.KeyUniverse.Span;
 import java.time.Duration;
@@ -37,6 +40,22 @@ final class Promises {
         run.log("sync");
         run.store().sync();
         run.history.durableUpTo(run.history.lastVersion());
+    }
+
+    /** The interval is shorter than the store's check for idle writers, which syncs too. */
+    void interval(Dice dice) {
+        Duration interval = Duration.ofMillis(dice.upTo(20));
+        Effect.Put put = run.workload.put(dice);
+        Write write = Writes.one(run, dice, writes -> writes.putOne(put, Durability.interval(interval)));
+        run.idle(interval.plusNanos(15L * run.configuration.fsyncNanos()).plusMillis(20));
+        String reason = run.configuration.stallRate() > 0 ? "stalled threads" : run.host.faults.hindrance();
+        run.ledger.makeUnless(reason, Check.INTERVAL, () -> {
+            SimulatedDirectory files = run.host.disk().afterCrash(CrashState.syncedOnly());
+            try (ReadOnlyStave copy = run.host.openBeforeAnyExpiry(files)) {
+                assertTrue(copy.version() >= write.last, "a write is not durable after its interval");
+            }
+            run.history.durableUpTo(write.last);
+        });
     }
 
     /** Leaves the store no time to work if it can. */
@@ -105,8 +124,10 @@ final class Promises {
         MergePlan plan = store.planMerge();
         long purgedMeanwhile =
                 store.stats().space().diskBytes() - before.space().diskBytes();
-        Writes.make(run, dice, writes -> store.merge());
+        MergeReport[] report = new MergeReport[1];
+        Writes.make(run, dice, writes -> report[0] = store.merge());
         Stats after = store.stats();
+        run.reports.merged(report[0], before, after);
         long oldestView = views().min().orElse(0);
         boolean dropsWait = views().anyMatch(version -> run.history.hasDroppedKeysOf(oldestView, version));
         long overhead = (long) SEGMENT_OVERHEAD * (before.segments().size() + 1);
@@ -175,7 +196,7 @@ final class Promises {
         if (hindrance == null) {
             checkIdleStore(dice);
         } else {
-            Stream.of(Check.IDLE_STORE, Check.IDLE_FILES, Check.CATCH_UP)
+            Stream.of(Check.IDLE_STORE, Check.IDLE_FILES, Check.IDLE_COST, Check.CATCH_UP)
                     .forEach(check -> run.ledger.skip(check, hindrance));
         }
         run.check(store -> run.reads.all("read all", store));
@@ -198,6 +219,13 @@ final class Promises {
                 run.configuration.expiringPercent() > 0 ? "expiry" : strays ? "stray files" : null,
                 Check.IDLE_FILES,
                 () -> checkFiles(stats));
+        run.reports.segments();
+        long changes = run.hardware.changes();
+        run.idle(Duration.ofSeconds(1));
+        run.ledger.makeUnless(
+                run.configuration.expiringPercent() > 0 ? "expiry" : null,
+                Check.IDLE_COST,
+                () -> assertEquals(changes, run.hardware.changes(), "an idle store changes files"));
         if (run.includes(Operation.READER)) {
             run.reader.catchUp();
         }
@@ -234,6 +262,10 @@ final class Promises {
         assertTrue(
                 segments.containsAll(listed) && segments.size() <= listed.size() + 1,
                 () -> segments + " for " + listed);
+        stats.segments().stream()
+                .filter(segment -> segment.state() == SegmentStats.State.SEALED)
+                .map(segment -> segment.fileName().replace(".seg", ".hint"))
+                .forEach(hint -> assertEquals(List.of(hint), Disks.list(files, hint)));
         if (stats.keys() >= run.host.settings().imageKeys()) {
             assertFalse(Disks.list(files, ".table").isEmpty(), "no keydir image is saved");
         }
@@ -266,7 +298,11 @@ final class Promises {
             if (run.configuration.expiringPercent() == 0) {
                 assertEquals(live[1], stats.space().liveBytes(), "live bytes");
                 long reclaimable = copy.planMerge().reclaimableBytes();
-                assertTrue(reclaimable >= stats.space().deadBytes(), "the forecast leaves out garbage");
+                long garbage = stats.segments().stream()
+                        .filter(segment -> !segment.damaged())
+                        .mapToLong(SegmentStats::deadBytes)
+                        .sum();
+                assertTrue(reclaimable >= garbage, "the forecast leaves out garbage");
             }
         }
     }

@@ -147,7 +147,7 @@ final class ReaderProcess {
     /** Returns the exception of a blob that is gone, or null. */
     private @Nullable StoreIOException read(Function<ReadOnlyStave, Observation> read, Consumer<Runnable> checks) {
         long now = store().version();
-        assertTrue(now >= version, "the version of a reader has decreased");
+        run.ledger.make(Check.READER, () -> assertTrue(now >= version, "the version of a reader has decreased"));
         version = now;
         long from = run.millis();
         Observation seen;

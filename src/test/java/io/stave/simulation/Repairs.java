@@ -1,6 +1,7 @@
 package io.stave.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.CorruptionException;
@@ -9,6 +10,7 @@ import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.ReadOnlyStave;
 import io.stave.Stave;
+import io.stave.StoreFailedException;
 import io.stave.StoreIOException;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
@@ -27,6 +29,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -39,8 +42,14 @@ final class Repairs {
 
     private static final List<String> CACHES = List.of(".hint", ".table", "SUMMARY", "BACKLOG", "STATS", "MERGED");
 
+    private static final Options MANUAL = Configuration.plainOptions().mergePolicy(MergePolicy.manual());
+
     private final Simulation run;
     private final Set<String> damagedCaches = new HashSet<>();
+    private boolean lostCaches;
+
+    /** A repair leaves a segment alone that the MANIFEST does not list, so a later one may still find its damage. */
+    final Set<String> injuredSegments = new HashSet<>();
 
     Repairs(Simulation run) {
         this.run = run;
@@ -53,6 +62,7 @@ final class Repairs {
         run.host.close(dice);
         SimulatedDirectory disk = run.host.disk();
         run.reader.close();
+        lostCaches = true;
         List<String> present = CACHES.stream()
                 .filter(kind -> !Disks.list(disk, kind).isEmpty())
                 .toList();
@@ -87,6 +97,10 @@ final class Repairs {
     /** Whether a cache with this name was ever damaged, which a checkpoint need not notice. */
     boolean hasDamagedCache(String name) {
         return damagedCaches.contains(name);
+    }
+
+    boolean hasLostCaches() {
+        return lostCaches;
     }
 
     /** Prefers the ends, where headers and the newest records are. */
@@ -130,17 +144,32 @@ final class Repairs {
         StoreId before = storeId(damaged);
         Injury injury = new Injury(run, damaged, dice);
         List<RepairPlan> plans = new ArrayList<>();
-        SimulatedDirectory files = dice.oneIn(3) ? crashWhileRepairing(damaged, plans, dice) : damaged;
-        RepairPlan plan = repair(files);
+        if (dice.oneIn(2)) {
+            openDamaged(damaged.afterCrash(CrashState.everything()), injury);
+        }
+        SimulatedDirectory original = damaged.afterCrash(CrashState.everything());
+        SimulatedDirectory quarantine = new SimulatedDirectory();
+        if (dice.oneIn(3)) {
+            quarantine.refuseLinks();
+        }
+        RepairReport report = new RepairReport(run);
+        if (dice.oneIn(3)) {
+            report.namesInjury(report.dryRun(damaged), injury);
+        }
+        SimulatedDirectory files = dice.oneIn(3) ? crashWhileRepairing(damaged, quarantine, plans, dice) : damaged;
+        RepairPlan plan = repair(files, quarantine);
         plans.add(plan);
-        Options options = Configuration.plainOptions().mergePolicy(MergePolicy.manual());
+        report.namesInjury(plans.get(0), injury);
+        if (dice.oneIn(2)) {
+            report.isComplete(original, files, quarantine.afterCrash(CrashState.syncedOnly()));
+        }
         Value[] state;
-        try (Stave repaired = Engine.open(run.host.access(files), options, run.host.settings())) {
+        try (Stave repaired = Engine.open(run.host.access(files), MANUAL, run.host.settings())) {
             plan.losses().blobs().forEach(put -> repaired.delete(put.key(), put.version(), WriteOptions.defaults()));
             state = compare(repaired, plans, injury);
         }
         if (injury.segment != null && plan.losses().keys() > 0 && plans.size() == 1) {
-            run.ledger.make(Check.STRAY_FILE, () -> putBack(files, injury, options));
+            run.ledger.make(Check.STRAY_FILE, () -> putBack(files, injury));
         }
         addExpired(files, state);
         if (before.equals(storeId(files))) {
@@ -154,6 +183,43 @@ final class Repairs {
         run.host.open(dice);
         if (scheduled) {
             run.backups.checkpoint(dice);
+        }
+    }
+
+    /** The operator starts the application first. */
+    void openDamaged(SimulatedDirectory files, Injury injury) {
+        SimulatedDirectory before = files.afterCrash(CrashState.everything());
+        ProcessDirectory process = run.host.access(files);
+        run.ledger.make(Check.DAMAGED_OPEN, () -> {
+            try (Stave store = Engine.open(process, MANUAL.createIfMissing(false), run.host.settings())) {
+                for (int key = 0; key < run.keys.count(); key++) {
+                    readDamaged(store, key, injury);
+                }
+            } catch (CorruptionException | StoreIOException | StoreFailedException e) {
+                run.log("refused: " + e.getMessage());
+                assertTrue(injury.hasLostManifest() || !injury.isEmpty(), () -> "an intact store is refused: " + e);
+                for (String name : Disks.list(before, ".seg")) {
+                    assertTrue(
+                            !injury.touches(name) || Arrays.equals(Disks.read(before, name), Disks.read(files, name)),
+                            name);
+                }
+            }
+        });
+        run.ledger.make(Check.LEAKS, () -> assertEquals(List.of(), process.held(), "after an open of damaged files"));
+    }
+
+    private void readDamaged(Stave store, int key, Injury injury) {
+        long from = run.millis();
+        try {
+            Observation seen = run.reads.get(store, key);
+            Window expected = Window.of(run.history.current(), from, run.millis());
+            if (!seen.fits(expected) && (store.recoveryReport().cuts().isEmpty() || !injury.follows(key))) {
+                seen.check(expected);
+            }
+        } catch (CorruptionException e) {
+            assertTrue(
+                    injury.held(key) || injury.follows(key) || run.host.faults.lapsedBlob(e) != null,
+                    () -> "key " + key + " is intact: " + e);
         }
     }
 
@@ -186,11 +252,11 @@ final class Repairs {
     }
 
     /** The operator finds the intact segment after the repair, and copies it into the store. */
-    private void putBack(SimulatedDirectory repaired, Injury injury, Options options) {
+    private void putBack(SimulatedDirectory repaired, Injury injury) {
         SimulatedDirectory files = repaired.afterCrash(CrashState.everything());
         run.log("put " + injury.segment + " back");
         files.damage(injury.segment, injury.original);
-        try (Stave store = Engine.open(run.host.access(files), options, run.host.settings())) {
+        try (Stave store = Engine.open(run.host.access(files), MANUAL, run.host.settings())) {
             store.merge();
             String health = run.lie.apply(store).health().describe();
             assertTrue(health.contains(injury.segment), () -> injury.segment + " is not reported: " + health);
@@ -199,12 +265,13 @@ final class Repairs {
     }
 
     /** Returns the files that a power cut leaves. The repair has announced its plan before it changes any. */
-    private SimulatedDirectory crashWhileRepairing(SimulatedDirectory files, List<RepairPlan> announced, Dice dice) {
+    private SimulatedDirectory crashWhileRepairing(
+            SimulatedDirectory files, SimulatedDirectory quarantine, List<RepairPlan> announced, Dice dice) {
         ProcessDirectory process = run.host.access(files);
         int calls = dice.upTo(150);
         run.log("repair, with a power cut after " + calls + " calls");
         try {
-            SimulatedRepair.run(process, run.host.access(new SimulatedDirectory()), plan -> {
+            SimulatedRepair.run(process, run.host.access(quarantine), plan -> {
                 announced.add(plan);
                 process.dieAfter(calls);
             });
@@ -214,9 +281,11 @@ final class Repairs {
         return files.afterCrash(CrashState.random(dice.seed()));
     }
 
-    private RepairPlan repair(SimulatedDirectory files) {
+    private RepairPlan repair(SimulatedDirectory files, SimulatedDirectory quarantine) {
+        ProcessDirectory process = run.host.access(files);
         try {
-            RepairPlan plan = SimulatedRepair.run(run.host.access(files), run.host.access(new SimulatedDirectory()));
+            RepairPlan plan = SimulatedRepair.run(process, run.host.access(quarantine));
+            run.ledger.make(Check.LEAKS, () -> assertEquals(List.of(), process.held(), "after a repair"));
             run.log("repair: "
                     + plan.damages().stream()
                             .map(damage -> damage.file() + " " + damage.reason())
@@ -235,7 +304,7 @@ final class Repairs {
     }
 
     /** Returns the new state. The injury must explain each difference from the model, and the plans must report it. */
-    private Value[] compare(Stave repaired, List<RepairPlan> plans, Injury injury) {
+    Value[] compare(Stave repaired, List<RepairPlan> plans, Injury injury) {
         Set<Integer> named = plans.stream().flatMap(this::namedKeys).collect(Collectors.toSet());
         // The open truncates damage after the last sync marker.
         boolean cut = !repaired.recoveryReport().cuts().isEmpty()

@@ -75,7 +75,10 @@ final class Round {
             run.tolerating(() -> {
                 switch (dice.below(usesReader ? 8 : 7)) {
                     case 0 -> observeSnapshot(key, dice);
-                    case 1 -> assertTrue(run.store().peekStats().lastVersion() >= history.lastVersion());
+                    case 1 ->
+                        run.ledger.make(
+                                Check.CONCURRENT_READ,
+                                () -> assertTrue(run.store().peekStats().lastVersion() >= history.lastVersion()));
                     case 7 -> run.reader.refresh(key, dice, checks::add);
                     default -> observeStore(key, dice, newest);
                 }
@@ -106,7 +109,8 @@ final class Round {
         try (Snapshot snapshot = run.store().snapshot()) {
             long version = snapshot.version();
             long time = snapshot.time().toEpochMilli();
-            assertTrue(version >= floor, "a snapshot lacks an acknowledged write");
+            run.ledger.make(
+                    Check.SNAPSHOT, () -> assertTrue(version >= floor, "a snapshot lacks an acknowledged write"));
             Observation seen = run.reads.any("a concurrent snapshot at " + version, snapshot, key, dice);
             checks.add(() -> run.compare(Check.SNAPSHOT, seen, version, time, time));
         }

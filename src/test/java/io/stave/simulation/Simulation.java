@@ -29,6 +29,9 @@ final class Simulation {
     /** Whether the log includes the store's own log, and each change of a file. */
     private static final boolean VERBOSE = Boolean.getBoolean("stave.simulation.verbose");
 
+    /** A run takes no further step after this much work. A few long runs would otherwise take most of the time. */
+    private static final long MAX_POINTS = 400_000;
+
     final Configuration configuration;
     final VirtualScheduler scheduler;
     final Hardware hardware;
@@ -46,6 +49,7 @@ final class Simulation {
     final Followers followers = new Followers(this);
     final Backups backups = new Backups(this);
     final Repairs repairs = new Repairs(this);
+    final Reports reports = new Reports(this);
     final Promises promises = new Promises(this);
 
     /** Stands between the checks and the store. Only the tests of the checks replace it. */
@@ -116,6 +120,9 @@ final class Simulation {
         try {
             step(-1, scenario.seed(), host::open, bugs);
             for (Scenario.Step step : scenario.steps()) {
+                if (scheduler.points() > MAX_POINTS) {
+                    break;
+                }
                 log.add("#" + step.index() + " " + step.operation());
                 step(step.index(), step.seed(), dice -> step.operation().run(this, dice), bugs);
             }
@@ -182,7 +189,6 @@ final class Simulation {
     }
 
     boolean hasReached(Milestone milestone) {
-
         return reached.contains(milestone);
     }
 

@@ -1,6 +1,8 @@
 package io.stave.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.BlobUpload;
@@ -44,11 +46,26 @@ final class Uploads {
             open.write(chunk, ByteBuffer.wrap(bytes, chunk * length, Math.min(length, bytes.length - chunk * length)));
             acknowledged.add(chunk);
         }
+        if (run.host.faults.disturbance() == null) {
+            run.ledger.make(Check.UPLOAD, this::checkListed);
+        }
         if (acknowledged.size() == chunks) {
             Writes.make(run, dice, writes -> writes.commit(open, put));
             forget();
         } else if (dice.oneIn(2)) {
             close();
+        }
+    }
+
+    private void checkListed() {
+        PendingUpload listed = run.store().uploads().stream()
+                .filter(upload -> upload.id() == id)
+                .findAny()
+                .orElse(null);
+        if (run.host.faults.disturbance() == null) { // an unreadable one is left out
+            assertNotNull(listed, "the upload is not listed");
+            assertArrayEquals(open.key(), listed.key());
+            assertEquals(open.chunks().size(), listed.chunks());
         }
     }
 

@@ -39,6 +39,9 @@ final class VirtualScheduler {
     private static final long MAX_POINTS_PER_STEP = 30_000_000;
     private static final long MAX_STEP_NANOS = TimeUnit.MINUTES.toNanos(30);
 
+    /** Background work that passes this many without touching a file or sleeping is a busy loop. */
+    private static final long MAX_IDLE_POINTS = 100_000;
+
     /** In real time, how long a thread may keep its turn. */
     private static final long WATCHDOG_SECONDS = 120;
 
@@ -106,6 +109,11 @@ final class VirtualScheduler {
         return now;
     }
 
+    /** The number of points so far at which a thread could have lost its turn. */
+    long points() {
+        return points;
+    }
+
     /** The names that threads have had at a switch point. */
     Set<String> threadNames() {
         return threadNames;
@@ -166,7 +174,16 @@ final class VirtualScheduler {
     private void countPoint() {
         now += SWITCH_POINT_NANOS;
         points++;
-        threadNames.add(Thread.currentThread().getName());
+        Actor self = (Actor) Thread.currentThread();
+        threadNames.add(self.getName());
+        if (++self.idlePoints == MAX_IDLE_POINTS && self.getName().startsWith("stave-")) {
+            fail(new AssertionError("a busy loop in " + self.getName()));
+        }
+    }
+
+    /** Records that the running thread has used a file. */
+    void progressed() {
+        ((Actor) Thread.currentThread()).idlePoints = 0;
     }
 
     private void spawn(Runnable task) {
@@ -179,6 +196,7 @@ final class VirtualScheduler {
         actor.wakeAt = now;
         actor.condition = null;
         actor.permit = false;
+        actor.idlePoints = 0;
         actor.setName("client");
         actors.add(actor);
     }
@@ -243,6 +261,7 @@ final class VirtualScheduler {
         Runnable task;
 
         long wakeAt;
+        long idlePoints;
 
         @Nullable
         BooleanSupplier condition;
@@ -309,6 +328,7 @@ final class VirtualScheduler {
         protected void park(long nanos) {
             countPoint();
             if (!permit && !isInterrupted()) {
+                idlePoints = 0;
                 block(now + Math.min(nanos, NEVER - now), () -> permit);
             }
             permit = false;

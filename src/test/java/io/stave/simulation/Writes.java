@@ -9,6 +9,7 @@ import io.stave.Batch;
 import io.stave.BatchResult;
 import io.stave.BlobUpload;
 import io.stave.BlobWriter;
+import io.stave.Durability;
 import io.stave.Overflow;
 import io.stave.Stave;
 import io.stave.StaveException;
@@ -117,7 +118,16 @@ final class Writes {
     }
 
     Write putOne(Effect.Put put) {
-        Write write = write("put", put);
+        return putOne(put, write("put", put));
+    }
+
+    Write putOne(Effect.Put put, Durability durability) {
+        Write write = new Write("put", durability);
+        write.effects.add(put);
+        return putOne(put, write);
+    }
+
+    private Write putOne(Effect.Put put, Write write) {
         WriteOptions options = put.with(options(write));
         round.call(write, () -> {
             write.wrote(

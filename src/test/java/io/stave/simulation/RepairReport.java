@@ -1,0 +1,113 @@
+package io.stave.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.repair.Damage;
+import io.stave.engine.repair.RepairPlan;
+import io.stave.engine.repair.SimulatedRepair;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+
+/** Checks that a repair names the injury and nothing else, keeps the damaged files, and leaves nothing to repair. */
+final class RepairReport {
+
+    private final Simulation run;
+
+    RepairReport(Simulation run) {
+        this.run = run;
+    }
+
+    /** Plans a repair, as {@code stave repair --dry-run} does. */
+    RepairPlan dryRun(SimulatedDirectory files) {
+        ProcessDirectory process = run.host.access(files);
+        try {
+            RepairPlan plan = SimulatedRepair.plan(process);
+            run.ledger.make(Check.LEAKS, () -> assertEquals(List.of(), process.held(), "after a dry run"));
+            return plan;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** What a running writer changes meanwhile is no damage. */
+    void inspectRunningStore(Dice dice) {
+        run.host.heal();
+        if (run.host.faults.disturbance() != null) {
+            run.ledger.skip(Check.REPAIR_REPORT, run.host.faults.disturbance());
+            return;
+        }
+        run.log("dry run next to the writer");
+        RepairPlan[] plan = new RepairPlan[1];
+        Round round = new Round(run, dice);
+        try {
+            Writes.startConcurrent(run, round, dice);
+            round.concurrently(() -> plan[0] = dryRun(run.host.disk()));
+        } finally {
+            round.finish();
+        }
+        run.ledger.make(Check.REPAIR_REPORT, () -> assertFalse(plan[0].changesSegments(), plan[0]::toString));
+    }
+
+    /** {@code plan} is the first that was made after the injury. */
+    void namesInjury(RepairPlan plan, Injury injury) {
+        run.ledger.make(Check.REPAIR_REPORT, () -> {
+            // A missing segment next to the leftovers of a merge looks like a stale MANIFEST.
+            if (injury.hasLostManifest() || !injury.hasLostSegment()) {
+                assertEquals(injury.hasLostManifest(), plan.rebuild() != null, "the MANIFEST is rebuilt");
+            }
+            for (Damage damage : plan.damages()) {
+                assertTrue(
+                        damage.lost().isEmpty() || run.repairs.injuredSegments.contains(damage.file()),
+                        () -> "intact, but " + damage);
+                if (damage.records() != null) {
+                    damage.records().forEach(lost -> checkLostRecord(plan, lost, injury));
+                }
+            }
+            if (!injury.mayHaveLostDrop()) {
+                assertEquals(List.of(), plan.mayHaveHeldDrops());
+            }
+            if (plan.rebuild() != null && injury.isEmpty()) {
+                assertEquals(0, plan.rebuild().missingSegments());
+                assertFalse(plan.rebuild().warnings().toString().contains("segments are missing"));
+            }
+        });
+    }
+
+    private void checkLostRecord(RepairPlan plan, Damage.LostRecord lost, Injury injury) {
+        int key = run.keys.indexOf(lost.key());
+        assertTrue(injury.held(key) || injury.follows(key), () -> "key " + key + " is named as lost");
+        Value value = run.history.current()[key];
+        if (value != null
+                && value.expiry == Value.NO_EXPIRY
+                && value.minVersion == lost.version()
+                && value.maxVersion == lost.version()) {
+            assertFalse(lost.tombstone() || plan.wasDropped(lost), () -> "key " + key + " seems to be dead");
+        }
+    }
+
+    /** {@code damaged} has the files from before the repair. */
+    void isComplete(SimulatedDirectory damaged, SimulatedDirectory repaired, SimulatedDirectory quarantine) {
+        RepairPlan second = dryRun(repaired);
+        run.ledger.make(Check.REPAIR_REPORT, () -> {
+            assertFalse(second.changesSegments(), second::toString);
+            assertEquals(List.of(), second.hints());
+            assertEquals(List.of(), second.tables());
+            second.manifest().segments().stream()
+                    .filter(segment -> segment.isSealed())
+                    .map(segment -> String.format("%016x.hint", segment.id()))
+                    .forEach(hint -> assertEquals(List.of(hint), Disks.list(repaired, hint)));
+            for (String name : Disks.list(damaged, ".seg")) {
+                boolean hasRecords =
+                        SegmentRecord.list(run.keys, damaged, name).stream().anyMatch(record -> record.sequence() > 0);
+                if (hasRecords && Disks.list(repaired, name).isEmpty()) {
+                    assertArrayEquals(Disks.read(damaged, name), Disks.read(quarantine, name), name);
+                }
+            }
+        });
+    }
+}
