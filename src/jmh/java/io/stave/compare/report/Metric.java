@@ -108,7 +108,11 @@ record Metric(Workload work, String subject, WriteMethod way, String figure, Str
                                 written)
                         : List.of(rate, catchUp);
             case "overwrite" ->
-                List.of(rate, base.with("diskPeakBytes", "peak disk use", Unit.BYTES, rate.kind), written);
+                List.of(
+                        rate,
+                        base.with("diskPeakBytes", "peak disk use", Unit.BYTES, rate.kind),
+                        written,
+                        base.with("throttledShare", "time throttled", Unit.SHARE, Kind.CONTEXT));
             case "get" -> base.work.name().equals("get-1") ? List.of(rate, memory) : List.of(rate);
             case "durable" ->
                 List.of(

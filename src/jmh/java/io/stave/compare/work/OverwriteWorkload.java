@@ -20,6 +20,9 @@ final class OverwriteWorkload implements Workload {
 
     private static final int PUTS_PER_CALL = 10 * WriteMethod.BATCH_RECORDS;
 
+    /** Only Stave reports how long its writers have waited for merges. */
+    private static final String THROTTLED_SECONDS = "backPressureSeconds";
+
     @Override
     public String name() {
         return Workloads.OVERWRITE;
@@ -50,6 +53,7 @@ final class OverwriteWorkload implements Workload {
             writer.put((long) (UNTIMED * context.keyCount()) - writer.revision);
 
             long written = ProcessStats.writtenBytes();
+            Double throttled = store.figures().get(THROTTLED_SECONDS);
             Jit.Times start = Jit.Times.now();
             long untimed = writer.revision;
             writer.put(context.keyCount());
@@ -62,6 +66,10 @@ final class OverwriteWorkload implements Workload {
                     .set(Results.COMPILING_SHARE, Jit.shareSince(start))
                     .set("writeAmplification", (ProcessStats.writtenBytes() - written) / putBytes)
                     .set("diskPeakBytes", disk.peak());
+            if (throttled != null) {
+                double seconds = store.figures().get(THROTTLED_SECONDS) - throttled;
+                figures.set("throttledShare", seconds * 1e9 / (System.nanoTime() - start.nanos()));
+            }
             Check.sample(store, writer.keys, writer.values, context.keyCount(), context.seed());
             ProcessStats.memory(figures);
             return figures.setAll(store.figures());
