@@ -3,7 +3,6 @@ package io.stave.engine.disk;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
@@ -68,7 +67,9 @@ public final class DeletionTimes {
     private record State(Samples samples, long slowestNanos, long maxLength) {}
 
     private final LongSupplier usualLength;
-    private final AtomicReference<State> state = new AtomicReference<>(new State(Samples.NONE, 0, Long.MAX_VALUE));
+
+    /** Two concurrent deletions may lose one of their samples, which does no harm. */
+    private volatile State state = new State(Samples.NONE, 0, Long.MAX_VALUE);
 
     /** {@code usualLength} returns the length that segments have where deletions are fast. */
     DeletionTimes(LongSupplier usualLength) {
@@ -86,13 +87,14 @@ public final class DeletionTimes {
      */
     public boolean add(long bytes, long tookNanos, long hintBytes, long hintNanos) {
         if (counts(bytes)) {
-            long fixed = state.get().samples.fixedNanos(); // unless the two files tell the costs apart
+            Samples samples = state.samples;
+            long fixed = samples.fixedNanos(); // unless the two files tell the costs apart
             if (hintBytes > 0 && Math.abs(bytes - hintBytes) >= bytes / 4) {
                 double slope = Math.max(0, (double) (tookNanos - hintNanos) / (bytes - hintBytes));
                 fixed = Math.max(0, tookNanos - (long) (slope * bytes));
             }
             Sample sample = new Sample(bytes, tookNanos, Math.min(fixed, tookNanos));
-            state.updateAndGet(before -> evaluate(before.samples.with(sample)));
+            state = evaluate(samples.with(sample));
         }
         return maxLength() != Long.MAX_VALUE;
     }
@@ -113,18 +115,18 @@ public final class DeletionTimes {
 
     /** The two costs, for the log. */
     public String describe() {
-        Samples samples = state.get().samples;
+        Samples samples = state.samples;
         return "about " + Math.round(samples.nanosPerByte() * (256 << 20) / 1e6) + " ms per 256 MiB and "
                 + Math.round(samples.fixedNanos() / 1e6) + " ms per file";
     }
 
     /** The slowest of the last deletions, or 0. */
     public long slowestNanos() {
-        return state.get().slowestNanos;
+        return state.slowestNanos;
     }
 
     /** The length of a file that is deleted quickly enough; {@link Long#MAX_VALUE} unless deletions are slow. */
     long maxLength() {
-        return state.get().maxLength;
+        return state.maxLength;
     }
 }
