@@ -184,6 +184,17 @@ final class Backups {
         } else {
             run.reports.checkpointed(report, taken.target, taken.update, taken.link);
         }
+        if (taken.update && !taken.sourceFailed.getAsBoolean()) {
+            run.reports.updated(report, backups.get(backups.size() - 1).report, taken.link);
+        }
+        run.ledger.make(
+                Check.CHECKPOINT_REPORT,
+                () -> assertTrue(
+                        taken.link
+                                || report.files().stream()
+                                        .noneMatch(file ->
+                                                run.hardware.isLink(taken.target, file.name(), run.host.disk())),
+                        "a checkpoint without links shares a file"));
         checkPreserved(taken.target, files);
         Backup backup = new Backup(report, taken.state);
         verify(backup);
@@ -285,6 +296,16 @@ final class Backups {
         run.host.replaceDisk(files);
         run.host.open(dice);
         run.check(store -> run.reads.all("read all", store));
+    }
+
+    /** An operator copies the segments of the last checkpoint that the store no longer has into it, for a repair. */
+    void supplyMergedSegments(SimulatedDirectory store, Injury injury) {
+        for (String name : previous == null ? List.<String>of() : Disks.list(previous, ".seg")) {
+            if (Disks.list(store, name).isEmpty() && !injury.touches(name)) {
+                run.log("copy " + name + " from the last checkpoint");
+                store.damage(name, Disks.read(previous, name));
+            }
+        }
     }
 
     void chooseNewDirectory() {

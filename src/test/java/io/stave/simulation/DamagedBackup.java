@@ -23,6 +23,11 @@ final class DamagedBackup {
     static void check(Simulation run, SimulatedDirectory files, Dice dice) {
         run.ledger.make(Check.DAMAGED_BACKUP, () -> {
             assertEquals(List.of(), damagedFiles(files));
+            for (RecordChecks.Check check : checks(files).segments()) {
+                boolean blobs = SegmentRecord.list(run.keys, files, check.name()).stream()
+                        .anyMatch(record -> record.kind() == RecordKind.BLOB);
+                assertEquals(blobs, scan(files, check), "whether it refers to blobs");
+            }
             String name = damage(run, files, dice);
             if (!name.isEmpty()) {
                 assertEquals(List.of(name), damagedFiles(files));
@@ -60,26 +65,40 @@ final class DamagedBackup {
 
     private static List<String> damagedFiles(SimulatedDirectory files) {
         List<String> damaged = new ArrayList<>();
-        try (ReadableFile manifest = files.open(RecordChecks.MANIFEST)) {
-            RecordChecks checks = new RecordChecks(manifest);
-            checks.segments().forEach(check -> passes(files, check, damaged));
+        RecordChecks checks = checks(files);
+        checks.segments().forEach(check -> passes(files, check, damaged));
+        try {
             if (damaged.isEmpty()) {
                 checks.blobs(Set.copyOf(files.list()), check -> passes(files, check, damaged))
                         .forEach(check -> passes(files, check, damaged));
             }
-            return damaged;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return damaged;
+    }
+
+    private static RecordChecks checks(SimulatedDirectory files) {
+        try (ReadableFile manifest = files.open(RecordChecks.MANIFEST)) {
+            return new RecordChecks(manifest);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
     private static boolean passes(SimulatedDirectory files, RecordChecks.Check check, List<String> damaged) {
-        try (ReadableFile file = files.open(check.name())) {
-            check.scan().run(file);
+        try {
+            scan(files, check);
             return true;
         } catch (CorruptionException e) {
             damaged.add(check.name());
             return false;
+        }
+    }
+
+    private static boolean scan(SimulatedDirectory files, RecordChecks.Check check) {
+        try (ReadableFile file = files.open(check.name())) {
+            return check.scan().run(file);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

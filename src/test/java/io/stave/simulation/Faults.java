@@ -10,11 +10,21 @@ import io.stave.StoreIOException;
 import io.stave.engine.io.Fault;
 import io.stave.engine.io.Fault.Call;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The faults that have struck the {@link Host} since its store was opened, and the exceptions that each explains. */
 final class Faults {
+
+    private static final List<Operation> FAILING_CALLS = List.of(
+            Operation.PUT,
+            Operation.BATCH,
+            Operation.STREAM,
+            Operation.DROP,
+            Operation.UPLOAD,
+            Operation.MERGE,
+            Operation.CHECKPOINT);
 
     private final Simulation run;
     private final Host host;
@@ -51,6 +61,22 @@ final class Faults {
         }
         spaceErrorPlanned |= fault == Fault.ENOSPC;
         run.log(fault + " at call " + calls);
+    }
+
+    /** Fails one of the first file operations of a call. A kill may then expose what the call has left behind. */
+    void failNextCall(Dice dice) {
+        Operation operation = dice.among(FAILING_CALLS);
+        Fault fault = dice.of(Fault.EIO, Fault.EIO_LATE, Fault.EIO_LATE, Fault.SHORT_WRITE, Fault.ENOSPC);
+        int call = dice.upTo(operation == Operation.MERGE || operation == Operation.CHECKPOINT ? 100 : 8);
+        host.disk().failAt(call, fault);
+        spaceErrorPlanned |= fault == Fault.ENOSPC;
+        run.log(fault + " at call " + call + " of " + operation);
+        run.tolerating(() -> operation.run(run, dice));
+        if (dice.oneIn(2)) {
+            host.kill();
+            host.restart(dice);
+            Operation.READ_ALL.run(run, dice);
+        }
     }
 
     void crowded() {

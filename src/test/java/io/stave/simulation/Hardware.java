@@ -1,7 +1,11 @@
 package io.stave.simulation;
 
 import io.stave.engine.io.Fault.Call;
+import io.stave.engine.io.SimulatedDirectory;
 import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -16,6 +20,10 @@ final class Hardware {
     private final Simulation run;
     private final VirtualScheduler scheduler;
     private final Configuration configuration;
+
+    /** For each directory, the source of each file that is a hard link. The disks themselves hold copies. */
+    private final Map<SimulatedDirectory, Map<String, SimulatedDirectory>> links = new IdentityHashMap<>();
+
     private long trace;
     private @Nullable Thread measured;
     private long reads;
@@ -60,6 +68,19 @@ final class Hardware {
     void readColdPage() {
         countRead();
         scheduler.sleep(COLD_READ_NANOS);
+    }
+
+    /** {@code source} is null if the name now stands for another file. */
+    void linked(SimulatedDirectory directory, String name, @Nullable SimulatedDirectory source) {
+        if (source != null) {
+            links.computeIfAbsent(directory, any -> new HashMap<>()).put(name, source);
+        } else if (links.containsKey(directory)) {
+            links.get(directory).remove(name);
+        }
+    }
+
+    boolean isLink(SimulatedDirectory directory, String name, SimulatedDirectory source) {
+        return links.getOrDefault(directory, Map.of()).get(name) == source;
     }
 
     boolean isPageCached() {

@@ -24,6 +24,7 @@ final class Injury {
     private final Set<String> touched = new HashSet<>();
     private final boolean losesManifest;
     private boolean losesSegment;
+    private boolean staleManifest;
     private boolean mayHaveLostDrop;
     private final BitSet held = new BitSet();
     private final BitSet afterCut = new BitSet();
@@ -62,6 +63,18 @@ final class Injury {
 
     boolean touches(String name) {
         return touched.contains(name);
+    }
+
+    /** An operator copies an earlier MANIFEST over the present one. */
+    void putBackManifest(byte[] earlier) {
+        run.log("put an earlier MANIFEST back");
+        files.damage(ManifestFile.NAME, earlier);
+        staleManifest = true;
+        mayHaveLostDrop = true;
+    }
+
+    boolean hasStaleManifest() {
+        return staleManifest;
     }
 
     boolean hasLostSegment() {

@@ -89,6 +89,7 @@ final class LastingDamage {
         }
         file = holders.get(0);
         run.host.faults.damagedUntilFurtherNotice(file);
+        run.hardware.linked(backup, file, null); // a link would share the damage
         if (file.endsWith(".blob") && dice.oneIn(2)) {
             run.log("delete " + file + ", the value of key " + key);
             Disks.delete(disk, file);

@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -7,10 +8,14 @@ import static org.junit.jupiter.api.Assertions.fail;
 
 import io.stave.BlobUpload;
 import io.stave.BlobWriter;
+import io.stave.CorruptionException;
+import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.StoreLockedException;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
+import io.stave.engine.StoreInternals;
+import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.SimulatedDirectory;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -29,22 +34,26 @@ final class Misuse {
     }
 
     void any() {
-        Runnable misuse = dice.of(this::openTwice, this::useWriter, this::useUpload, this::writeInsideTransaction);
+        Runnable misuse = dice.of(
+                this::openTwice,
+                this::useWriter,
+                this::useUpload,
+                this::writeInsideTransaction,
+                this::checkpointOverOtherData);
         run.ledger.make(Check.REFUSAL, misuse);
     }
 
     /** An injected fault may come first. */
-    private static void refused(Class<? extends RuntimeException> type, Runnable call) {
+    private static <E extends RuntimeException> E refused(Class<E> type, Runnable call) {
         try {
             call.run();
         } catch (RuntimeException e) {
             if (e instanceof StaveException && !type.isInstance(e)) {
                 throw e;
             }
-            assertInstanceOf(type, e);
-            return;
+            return assertInstanceOf(type, e);
         }
-        fail("expected " + type.getSimpleName());
+        return fail("expected " + type.getSimpleName());
     }
 
     private void openTwice() {
@@ -53,9 +62,33 @@ final class Misuse {
         SimulatedDirectory disk = run.host.disk();
         ProcessDirectory second = run.host.access(disk);
         if (!run.host.needsRestart()) {
-            refused(StoreLockedException.class, () -> Engine.open(second, run.host.options(), run.host.settings()));
+            StoreLockedException locked = refused(
+                    StoreLockedException.class, () -> Engine.open(second, run.host.options(), run.host.settings()));
+            assertTrue(locked.pid().isPresent() || run.host.faults.hindrance() != null, "the owner is not named");
             assertEquals(List.of(), second.held());
         }
+    }
+
+    /** The destination is another store, its checkpoint, or what is left of either without a MANIFEST. */
+    private void checkpointOverOtherData() {
+        run.log("take a checkpoint into a directory with other data");
+        SimulatedDirectory files = new SimulatedDirectory();
+        SimulatedDirectory checkpoint = new SimulatedDirectory();
+        try (Stave other = Engine.open(run.host.access(files), Configuration.plainOptions(), run.host.settings())) {
+            other.put(run.keys.key(key), new byte[1]);
+            StoreInternals.checkpoint(other, run.host.access(checkpoint));
+        }
+        SimulatedDirectory target = dice.of(files, checkpoint);
+        boolean lacksManifest = dice.oneIn(2);
+        if (lacksManifest) {
+            Disks.delete(target, ManifestFile.NAME);
+        }
+        String segment = Disks.list(target, ".seg").get(0);
+        byte[] content = Disks.read(target, segment);
+        Class<? extends RuntimeException> type =
+                lacksManifest ? CorruptionException.class : IllegalArgumentException.class;
+        refused(type, () -> StoreInternals.checkpoint(run.host.store(), run.host.access(target)));
+        assertArrayEquals(content, Disks.read(target, segment));
     }
 
     private void useWriter() {

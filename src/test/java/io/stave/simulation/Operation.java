@@ -71,7 +71,7 @@ enum Operation {
 
     KILL(30, 2, (run, dice) -> run.host.crashSoon(dice, false)),
     POWER_CUT(30, 2, (run, dice) -> run.host.crashSoon(dice, true)),
-    IO_ERROR(20, 3, (run, dice) -> run.host.faults.failSoon(dice)),
+    IO_ERROR(25, 4, Operation::ioError),
     CROWDED_DISK(10, 1, (run, dice) -> run.host.crowd(dice)),
     INTERRUPT(15, 5, Operation::interrupted),
     HEAL(90, 1, (run, dice) -> run.host.heal()),
@@ -79,6 +79,7 @@ enum Operation {
     OVERSIZED_BATCH(30, 1, (run, dice) -> new FullDisk(run, dice).oversizedBatch()),
     CLOCK_JUMP(25, 2, (run, dice) -> run.host.shiftClock(dice)),
     LOSE_CACHES(25, 2, (run, dice) -> run.repairs.loseCaches(dice)),
+    DAMAGE_HINT(15, 2, (run, dice) -> run.repairs.damageHint(dice)),
     DAMAGE_RECORD(20, 2, DamagedRecord::readAndOverwrite),
     LASTING_DAMAGE(20, 1, (run, dice) -> new LastingDamage(run, dice).run()),
     FOREIGN_FILES(8, 1, (run, dice) -> new ForeignFiles(run, dice).copyIn()),
@@ -131,6 +132,14 @@ enum Operation {
             case FOLLOW -> configuration.keepsChanges();
             default -> true;
         };
+    }
+
+    private static void ioError(Simulation run, Dice dice) {
+        if (dice.oneIn(2)) {
+            run.host.faults.failSoon(dice);
+        } else {
+            run.host.faults.failNextCall(dice);
+        }
     }
 
     /** An interrupt changes no result, and its flag stays set (I13). */

@@ -116,7 +116,15 @@ final class ProcessDirectory implements StoreDirectory {
     @Override
     public boolean link(StoreDirectory source, String name) throws IOException {
         enter(Call.LINK, name, 0);
-        return disk.link(((ProcessDirectory) source).disk, name);
+        SimulatedDirectory from = ((ProcessDirectory) source).disk;
+        boolean linked = disk.link(from, name);
+        hardware.linked(disk, name, linked ? from : null);
+        return linked;
+    }
+
+    @Override
+    public boolean shares(StoreDirectory other, String name) {
+        return hardware.isLink(disk, name, ((ProcessDirectory) other).disk);
     }
 
     @Override
@@ -135,12 +143,16 @@ final class ProcessDirectory implements StoreDirectory {
     public void rename(String from, String to) throws IOException {
         enter(Call.RENAME, from, 0);
         disk.rename(from, to);
+        hardware.linked(disk, from, null);
+        hardware.linked(disk, to, null);
     }
 
     @Override
     public boolean delete(String name) throws IOException {
         enter(Call.DELETE, name, 0);
-        return disk.delete(name);
+        boolean deleted = disk.delete(name);
+        hardware.linked(disk, name, null);
+        return deleted;
     }
 
     @Override

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.repair.Damage;
 import io.stave.engine.repair.RepairPlan;
@@ -57,7 +58,7 @@ final class RepairReport {
     void namesInjury(RepairPlan plan, Injury injury) {
         run.ledger.make(Check.REPAIR_REPORT, () -> {
             // A missing segment next to the leftovers of a merge looks like a stale MANIFEST.
-            if (injury.hasLostManifest() || !injury.hasLostSegment()) {
+            if (injury.hasLostManifest() || !(injury.hasLostSegment() || injury.hasStaleManifest())) {
                 assertEquals(injury.hasLostManifest(), plan.rebuild() != null, "the MANIFEST is rebuilt");
             }
             for (Damage damage : plan.damages()) {
@@ -71,6 +72,9 @@ final class RepairReport {
             if (!injury.mayHaveLostDrop()) {
                 assertEquals(List.of(), plan.mayHaveHeldDrops());
             }
+            if (plan.rebuild() != null) {
+                plan.rebuild().warnings().forEach(warning -> assertFalse(warning.contains("null"), warning));
+            }
             if (plan.rebuild() != null && injury.isEmpty()) {
                 assertEquals(0, plan.rebuild().missingSegments());
                 assertFalse(plan.rebuild().warnings().toString().contains("segments are missing"));
@@ -81,6 +85,7 @@ final class RepairReport {
     private void checkLostRecord(RepairPlan plan, Damage.LostRecord lost, Injury injury) {
         int key = run.keys.indexOf(lost.key());
         assertTrue(injury.held(key) || injury.follows(key), () -> "key " + key + " is named as lost");
+        assertTrue(lost.length() >= RecordFormat.HEADER_LENGTH + lost.key().length, "the length of a lost record");
         Value value = run.history.current()[key];
         if (value != null
                 && value.expiry == Value.NO_EXPIRY

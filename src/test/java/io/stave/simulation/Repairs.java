@@ -85,6 +85,21 @@ final class Repairs {
         run.promises.countsAgree(dice);
     }
 
+    /** In an open store. Scans and merges must then read its segment. */
+    void damageHint(Dice dice) {
+        run.host.heal();
+        SimulatedDirectory disk = run.host.disk();
+        List<String> hints = Disks.list(disk, ".hint");
+        if (!hints.isEmpty()) {
+            String name = dice.among(hints);
+            lostCaches = true;
+            damagedCaches.add(name);
+            flip(disk, name, dice);
+            dice.of(Operation.READ_ALL, Operation.MERGE, Operation.MERGE_SOME, Operation.DROP)
+                    .run(run, dice);
+        }
+    }
+
     private void downgrade(SimulatedDirectory disk, String hint) {
         try {
             OldHints.replace(disk, hint);
@@ -127,6 +142,7 @@ final class Repairs {
     /** Damages the data or the MANIFEST, repairs the store, and continues with what is left. */
     void damageAndRepair(Dice dice) {
         boolean scheduled = dice.oneIn(2);
+        byte[] earlierManifest = Disks.read(run.host.copy(), ManifestFile.NAME);
         if (scheduled) {
             run.backups.checkpoint(dice);
         }
@@ -143,9 +159,15 @@ final class Repairs {
         SimulatedDirectory damaged = run.host.copy();
         StoreId before = storeId(damaged);
         Injury injury = new Injury(run, damaged, dice);
+        if (injury.isEmpty() && !injury.hasLostManifest() && dice.oneIn(2)) {
+            injury.putBackManifest(earlierManifest);
+        }
         List<RepairPlan> plans = new ArrayList<>();
         if (dice.oneIn(2)) {
             openDamaged(damaged.afterCrash(CrashState.everything()), injury);
+        }
+        if (!injury.isEmpty() && !injury.hasLostManifest() && dice.oneIn(2)) {
+            run.backups.supplyMergedSegments(damaged, injury);
         }
         SimulatedDirectory original = damaged.afterCrash(CrashState.everything());
         SimulatedDirectory quarantine = new SimulatedDirectory();
@@ -197,7 +219,9 @@ final class Repairs {
                 }
             } catch (CorruptionException | StoreIOException | StoreFailedException e) {
                 run.log("refused: " + e.getMessage());
-                assertTrue(injury.hasLostManifest() || !injury.isEmpty(), () -> "an intact store is refused: " + e);
+                assertTrue(
+                        injury.hasLostManifest() || injury.hasStaleManifest() || !injury.isEmpty(),
+                        () -> "an intact store is refused: " + e);
                 for (String name : Disks.list(before, ".seg")) {
                     assertTrue(
                             !injury.touches(name) || Arrays.equals(Disks.read(before, name), Disks.read(files, name)),

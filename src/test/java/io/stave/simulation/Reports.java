@@ -235,6 +235,25 @@ final class Reports {
         });
     }
 
+    /** An update keeps the files that it has, and preserves the earlier checkpoint only if that has others (I20). */
+    void updated(CheckpointReport report, CheckpointReport earlier, boolean link) {
+        run.ledger.make(Check.CHECKPOINT_REPORT, () -> {
+            long common = dataFiles(earlier).stream()
+                    .filter(dataFiles(report)::contains)
+                    .count();
+            assertTrue(!link || report.kept() >= common, "an update transfers files again");
+            boolean removes = common < dataFiles(earlier).size();
+            assertTrue(report.preserved() == null || (removes && run.hasReached(Milestone.REPAIRED)), "preserved");
+        });
+    }
+
+    private static List<String> dataFiles(CheckpointReport report) {
+        return report.files().stream()
+                .map(CheckpointFile::name)
+                .filter(name -> name.endsWith(".seg") || name.endsWith(".blob"))
+                .toList();
+    }
+
     /**
      * Checks the report of an open that has loaded its keydir.
      *
