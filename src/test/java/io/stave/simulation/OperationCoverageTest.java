@@ -60,7 +60,7 @@ class OperationCoverageTest {
             "Stave.transaction",
             "does not touch the store",
             "Batch.store Batch.count Batch.conditions Batch.bytes Batch.isEmpty Batch.clear Changes.storeId"
-                    + " BlobWriter.length BlobReader.inBlob BlobReader.write BlobReader.truncate",
+                    + " BlobReader.inBlob BlobReader.write BlobReader.truncate",
             "adapts an operation that the simulation calls to an interface of the JDK",
             "BlobReader.stream BlobReader.transferTo BlobWriter.stream Range.Cursor.iterator"
                     + " Snapshot.Cursor.iterator Snapshot.Cursor.stream",
