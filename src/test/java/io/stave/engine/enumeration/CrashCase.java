@@ -118,7 +118,8 @@ record CrashCase(
     /** Returns a replay of the recovery from this crash, from its first operation until the store is open. */
     Replay recovery() {
         SimulatedDirectory directory = left().keepHistory();
-        try (Stave recovered = Engine.open(directory, ScriptedStore.OPTIONS.clock(new TestClock(now())), INLINE)) {
+        try (Stave recovered = Engine.open(
+                ScriptedStore.withoutBacklog(directory), ScriptedStore.OPTIONS.clock(new TestClock(now())), INLINE)) {
             assert recovered != null;
             return directory.replay();
         } catch (StoreFullException e) {

@@ -79,14 +79,12 @@ class CrashEnumeratorTest {
         }
         assertEquals(
                 new TreeSet<>(List.of(
-                        "CREATE BACKLOG",
                         "CREATE LOCK",
                         "CREATE OWNER",
                         "WRITE OWNER",
                         "DELETE OWNER",
                         "DELETE RESERVE",
                         "CREATE MANIFEST.tmp",
-                        "WRITE BACKLOG",
                         "WRITE MANIFEST.tmp",
                         "FORCE MANIFEST.tmp",
                         "RENAME MANIFEST.tmp",

@@ -120,7 +120,7 @@ final class RecoveryChecker {
     }
 
     private Stave open(SimulatedDirectory directory) {
-        return Engine.open(directory, ScriptedStore.OPTIONS.clock(clock), INLINE);
+        return Engine.open(ScriptedStore.withoutBacklog(directory), ScriptedStore.OPTIONS.clock(clock), INLINE);
     }
 
     private static SimulatedDirectory copy(SimulatedDirectory directory) {
@@ -228,7 +228,7 @@ final class RecoveryChecker {
         return segmentStats;
     }
 
-    /** Another recovery changes only the MANIFEST, its copy, BACKLOG, and files that depend on free space. */
+    /** Another recovery changes only the MANIFEST, its copy, and files that depend on free space. */
     private void checkSameFiles(SimulatedDirectory once, SimulatedDirectory twice) throws IOException {
         assertEquals(sameEachTime(once), sameEachTime(twice), "files after a second recovery");
         for (String name : sameEachTime(once)) {
@@ -247,8 +247,8 @@ final class RecoveryChecker {
 
     private List<String> sameEachTime(SimulatedDirectory directory) throws IOException {
         return directory.list().stream()
-                .filter(name -> !Set.of(RESERVE, MergedFile.NAME, "BACKLOG").contains(name)
-                        && !(tight && name.endsWith(".hint")))
+                .filter(name ->
+                        !name.equals(RESERVE) && !name.equals(MergedFile.NAME) && !(tight && name.endsWith(".hint")))
                 .filter(name -> !writtenBySweeps.contains(name))
                 .toList();
     }

@@ -97,14 +97,14 @@ final class ScriptedStore {
     }
 
     private SimulatedProcess newProcess() {
-        SimulatedProcess created = new SimulatedProcess(wrapper.apply(directory));
+        SimulatedProcess created = new SimulatedProcess(wrapper.apply(withoutBacklog(directory)));
         created.refuse(STATS_FILE); // written periodically by a background thread
         return created;
     }
 
     private Map<Integer, ModelValue> crashContents() {
         SimulatedDirectory left = directory.afterCrash(CrashState.syncedOnly());
-        try (Stave recovered = Engine.open(left, OPTIONS.clock(clock), INLINE)) {
+        try (Stave recovered = Engine.open(withoutBacklog(left), OPTIONS.clock(clock), INLINE)) {
             return Keys.contents(recovered);
         }
     }
@@ -158,6 +158,11 @@ final class ScriptedStore {
     /** Copies the image into memory, and completes the recovery. */
     void finishLoad() {
         runStep("finish the load", () -> StoreInternals.keydirLoad(store()).await());
+    }
+
+    /** BACKLOG would multiply the crash states, and its content only decides whether an open merges. */
+    static SimulatedDirectory withoutBacklog(SimulatedDirectory directory) {
+        return directory.refuseToCreate("BACKLOG");
     }
 
     private void open(boolean inline) {

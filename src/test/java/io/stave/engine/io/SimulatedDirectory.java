@@ -53,6 +53,7 @@ public final class SimulatedDirectory implements StoreDirectory {
     private long reservedForRoot;
     private long capacity = 1L << 40;
     private boolean links = true;
+    private String refusedName = "";
     private boolean windows;
     private long refusals;
 
@@ -186,6 +187,12 @@ public final class SimulatedDirectory implements StoreDirectory {
         capacity = disk.written();
     }
 
+    /** Fails each attempt to create this file, without counting it as an operation. Returns this directory. */
+    public synchronized SimulatedDirectory refuseToCreate(String name) {
+        refusedName = name;
+        return this;
+    }
+
     /** Rejects hard links from now on, as if on another file system. */
     public synchronized void refuseLinks() {
         links = false;
@@ -260,6 +267,9 @@ public final class SimulatedDirectory implements StoreDirectory {
     @Override
     public synchronized WritableFile create(String name) throws IOException {
         CallGate.checkName(name);
+        if (name.equals(refusedName)) {
+            throw new IOException(name + " is refused");
+        }
         Fault late = gate.change(nextIndex(), Fault.Call.CREATE, name);
         if (disk.find(name) != null) {
             throw new FileAlreadyExistsException(name);
