@@ -15,11 +15,13 @@ import io.stave.Stave;
 import io.stave.StoreHealth;
 import io.stave.StoredRecord;
 import io.stave.engine.ReadOnlyEngine;
+import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.simulation.KeyUniverse.Span;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -120,6 +122,7 @@ final class Promises {
         run.log("merge");
         Stave store = run.store();
         long errors = run.host.disk().failures();
+        long from = run.millis();
         Stats before = store.stats();
         MergePlan plan = store.planMerge();
         long purgedMeanwhile =
@@ -135,7 +138,8 @@ final class Promises {
         run.ledger.makeUnless(failing ? "a fault during the merge" : null, Check.MERGE_GARBAGE, () -> {
             assertTrue(dropsWait || after.unfinishedDrops() == 0, "a merge has left a drop unfinished");
             long delayed = dropsWait ? 5 * longestSegment(after) + after.space().liveBytes() / 4 : 0;
-            long garbage = after.space().deadBytes() - after.space().expiredBytes(); // those may have expired since
+            // Values may have expired since. The copy of one that a sweep has found meanwhile counts only as dead.
+            long garbage = after.space().deadBytes() - after.space().expiredBytes() - bytesExpiredSince(from);
             assertTrue(
                     garbage <= delayed + overhead,
                     () -> "a merge has left " + garbage + " dead bytes: " + after.segments());
@@ -154,6 +158,15 @@ final class Promises {
                             .sum();
             assertEquals(freed, plan.reclaimableBytes(), tolerance, "the forecast of the merge");
         });
+    }
+
+    private long bytesExpiredSince(long millis) {
+        Value[] state = run.history.current();
+        return IntStream.range(0, state.length)
+                .filter(key ->
+                        state[key] != null && !state[key].isExpiredAt(millis) && state[key].isExpiredAt(run.millis()))
+                .mapToLong(key -> RecordFormat.length(run.keys.key(key).length, state[key].bytes.length, true))
+                .sum();
     }
 
     private @Nullable String whyUnpredictable() {
