@@ -42,7 +42,7 @@ final class Backups {
             SimulatedDirectory target,
             ProcessDirectory access,
             BooleanSupplier sourceFailed,
-            boolean update,
+            @Nullable CheckpointReport earlier,
             boolean link,
             Value[] state,
             long version) {}
@@ -114,9 +114,10 @@ final class Backups {
         boolean link = options.link() || call == Call.FOR_UPLOAD || call == Call.FOR_REPLICA;
         ProcessDirectory source = run.host.process();
         SimulatedDirectory disk = run.host.disk();
+        CheckpointReport earlier = updates ? backups.get(backups.size() - 1).report : null;
         BooleanSupplier failed = () -> source.isDead() || disk.failures() > 0;
         pending.add(new Pending(
-                report, target, access, failed, updates, link, run.history.current(), run.history.lastVersion()));
+                report, target, access, failed, earlier, link, run.history.current(), run.history.lastVersion()));
     }
 
     /** A failure of the destination leaves the old checkpoint or the new one, and does not affect the store. */
@@ -182,10 +183,10 @@ final class Backups {
         if (taken.sourceFailed.getAsBoolean()) {
             run.ledger.skip(Check.CHECKPOINT_REPORT, "a fault that may have left old files");
         } else {
-            run.reports.checkpointed(report, taken.target, taken.update, taken.link);
+            run.reports.checkpointed(report, taken.target, taken.earlier != null, taken.link);
         }
-        if (taken.update && !taken.sourceFailed.getAsBoolean()) {
-            run.reports.updated(report, backups.get(backups.size() - 1).report, taken.link);
+        if (taken.earlier != null && !taken.sourceFailed.getAsBoolean()) {
+            run.reports.updated(report, taken.earlier, taken.link);
         }
         run.ledger.make(
                 Check.CHECKPOINT_REPORT,
