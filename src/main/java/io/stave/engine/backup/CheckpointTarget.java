@@ -219,8 +219,11 @@ final class CheckpointTarget implements Closeable {
             if (previous != null && (rebuilt || previous.lastLoss() != source.lastLoss()) && removesData(content)) {
                 preserved = PreservedCheckpoint.create(directory, previous);
             }
-            for (ListedSegment segment : rebuilt ? keptSegments : List.<ListedSegment>of()) {
-                copier.replaceHint(segment); // its filter depends on the secret
+            for (ListedSegment segment : keptSegments) {
+                // A hint's filter depends on the secret. It may be a link although its segment is a copy.
+                if (rebuilt || !copier.mayKeep(HintFile.name(segment.id()))) {
+                    copier.replaceHint(segment);
+                }
             }
             directory.forceNames();
             Manifest next = next(source, segments);
