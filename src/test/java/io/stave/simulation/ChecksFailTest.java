@@ -74,8 +74,10 @@ class ChecksFailTest {
         assertViolated(Check.NO_EXCEPTION, (run, dice) -> {
             StoreIOException old = injectedError();
             run.host.excuse(old);
-            run.host.faults.beginStep();
-            run.host.faults.beginStep();
+            for (int step = 0; step < 2; step++) {
+                run.idle(Duration.ofSeconds(1));
+                run.host.faults.beginStep();
+            }
             run.host.excuse(old);
         });
     }

@@ -12,6 +12,7 @@ import io.stave.engine.io.Fault.Call;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** The faults that have struck the {@link Host} since its store was opened, and the exceptions that each explains. */
@@ -26,6 +27,9 @@ final class Faults {
             Operation.MERGE,
             Operation.CHECKPOINT);
 
+    /** A stalled thread, and the fsyncs that undo a failed append. */
+    private static final long MAX_ERROR_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
+
     private final Simulation run;
     private final Host host;
     private final Set<String> damagedFiles = new HashSet<>();
@@ -39,7 +43,8 @@ final class Faults {
     /** The I/O errors up to this number are too old to fail a call. */
     private long expiredErrors;
 
-    private long errorsBeforeStep;
+    private long errorsAtSample;
+    private long sampledAt;
 
     Faults(Simulation run, Host host) {
         this.run = run;
@@ -107,19 +112,23 @@ final class Faults {
         damageLasts = false;
     }
 
-    /** An error may reach a caller one step later, through background work. A checkpoint may take any number. */
+    /** An error may reach a caller a moment later, through background work. A checkpoint may take any time. */
     void beginStep() {
-        if (!run.backups.anyPending()) {
-            expiredErrors = errorsBeforeStep;
+        if (run.scheduler.nanos() - sampledAt < MAX_ERROR_DELAY_NANOS) {
+            return;
         }
-        errorsBeforeStep = host.disk().failures();
+        sampledAt = run.scheduler.nanos();
+        if (!run.backups.anyPending()) {
+            expiredErrors = errorsAtSample;
+        }
+        errorsAtSample = host.disk().failures();
     }
 
     /** The process has ended. If it has met an I/O error, so has the life of its disk. */
     void processEnded() {
         damagedFiles.removeIf(file -> !damageLasts);
         expiredErrors = 0;
-        errorsBeforeStep = 0;
+        errorsAtSample = 0;
     }
 
     void opened(boolean stillCrowded) {

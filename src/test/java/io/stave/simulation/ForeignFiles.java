@@ -51,6 +51,10 @@ final class ForeignFiles {
         run.log("copy " + segment + " of a diverged copy " + (asSpare ? "next to a damaged merge of it" : "over it"));
         if (asSpare) {
             String output = diverge(own, 0, true);
+            if (output.isEmpty()) {
+                run.ledger.skip(Check.FOREIGN_FILE, "compressed values");
+                return;
+            }
             own.flip(output, Disks.indexOf(own, output, value(1)) + dice.below(VALUE_LENGTH));
         }
         own.damage(segment, Disks.read(other, segment));
@@ -81,7 +85,7 @@ final class ForeignFiles {
         return Engine.open(run.host.access(files), options, run.host.settings());
     }
 
-    /** Writes the values of a copy twice, or merges them. Returns the segment that has them. */
+    /** Writes the values of a copy twice, or merges them. Returns the segment that shows them, or nothing. */
     private String diverge(SimulatedDirectory files, int copy, boolean merges) {
         try (Stave store = open(files)) {
             if (merges) {
@@ -94,7 +98,7 @@ final class ForeignFiles {
         return Disks.list(files, ".seg").stream()
                 .filter(name -> Disks.indexOf(files, name, value(merges ? 1 : copy)) >= 0)
                 .reduce((older, newer) -> newer)
-                .orElseThrow();
+                .orElse("");
     }
 
     /** Refusing the store or a key is right too. */

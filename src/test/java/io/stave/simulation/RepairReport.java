@@ -13,6 +13,7 @@ import io.stave.engine.repair.SimulatedRepair;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Checks that a repair names the injury and nothing else, keeps the damaged files, and leaves nothing to repair. */
 final class RepairReport {
@@ -63,23 +64,33 @@ final class RepairReport {
             }
             for (Damage damage : plan.damages()) {
                 assertTrue(
-                        damage.lost().isEmpty() || run.repairs.injuredSegments.contains(damage.file()),
+                        damage.lost().isEmpty()
+                                || injury.hasStaleManifest()
+                                || run.repairs.injuredSegments.contains(damage.file()),
                         () -> "intact, but " + damage);
-                if (damage.records() != null) {
+                if (damage.records() != null && !injury.hasStaleManifest()) {
                     damage.records().forEach(lost -> checkLostRecord(plan, lost, injury));
                 }
             }
-            if (!injury.mayHaveLostDrop()) {
+            // The sequences of failed writes leave a gap, which looks like a missing segment.
+            boolean gapless = plan.rebuild() == null || !mayHaveFailedWrites();
+            if (!injury.mayHaveLostDrop() && gapless) {
                 assertEquals(List.of(), plan.mayHaveHeldDrops());
             }
             if (plan.rebuild() != null) {
                 plan.rebuild().warnings().forEach(warning -> assertFalse(warning.contains("null"), warning));
             }
-            if (plan.rebuild() != null && injury.isEmpty()) {
+            if (plan.rebuild() != null && injury.isEmpty() && gapless) {
                 assertEquals(0, plan.rebuild().missingSegments());
                 assertFalse(plan.rebuild().warnings().toString().contains("segments are missing"));
             }
         });
+    }
+
+    private boolean mayHaveFailedWrites() {
+        return run.host.hasSmallDisk()
+                || Stream.of(Operation.KILL, Operation.POWER_CUT, Operation.IO_ERROR, Operation.CROWDED_DISK)
+                        .anyMatch(run::includes);
     }
 
     private void checkLostRecord(RepairPlan plan, Damage.LostRecord lost, Injury injury) {

@@ -26,13 +26,13 @@ import java.util.stream.Stream;
 /** Compares the numbers that the store reports with the model and with its files. */
 final class Reports {
 
+    /** Without transactions, which write only the last put of a key. */
     private static final List<Writes.Kind> COUNTED = List.of(
             Writes::put,
             Writes::load,
             Writes::conditional,
             Writes::batch,
             Writes::update,
-            Writes::transaction,
             Writes::stream,
             Writes::asynchronous);
 
