@@ -107,7 +107,6 @@ public final class OrphanFiles {
     }
 
     private static CorruptionException stale(List<String> newer, boolean checkpoint) {
-
         return new CorruptionException(
                 ManifestFile.NAME,
                 0,
@@ -212,7 +211,7 @@ public final class OrphanFiles {
                 return record.sequence() > known;
             }
         }
-        return false;
+        return walk.lastDropSequence() > known;
     }
 
     /** Whether this store may have merged segments that it inherited from a checkpoint. */

@@ -97,6 +97,21 @@ class StaleManifestTest {
         assertEquals(expected, openOrRepair(stale));
     }
 
+    @Test
+    void segmentWithNothingButADropShowsTheManifestToBeStale() throws IOException {
+        Silence.enable();
+        SimulatedDirectory disk = new SimulatedDirectory();
+        try (Stave store = Engine.open(disk, OPTIONS, INLINE)) {
+            store.put(Keys.key(0), Keys.value(0, 10));
+            byte[] earlier = disk.content(ManifestFile.NAME);
+            store.dropPrefix(Keys.key(0)); // the first drop rolls the log
+            SimulatedDirectory stale = disk.afterCrash(CrashState.everything());
+            stale.damage(ManifestFile.NAME, earlier);
+
+            assertEquals(Map.of(), openOrRepair(stale));
+        }
+    }
+
     private static void act(Stave store, Random random) {
         byte[] key = Keys.key(random.nextInt(8));
         switch (random.nextInt(12)) {
