@@ -133,6 +133,21 @@ public final class FileHeader {
         return header.getInt(VERSION_OFFSET);
     }
 
+    /** Returns the store id of a header that fails its checksum, corrected if only one of its bytes is wrong. */
+    public static StoreId probableStoreId(ByteBuffer damaged) {
+        ByteBuffer header = ByteBuffer.allocate(LENGTH).order(ByteOrder.LITTLE_ENDIAN);
+        header.put(0, damaged, 0, LENGTH);
+        for (int at = STORE_ID_OFFSET; at < ID_OFFSET; at++) {
+            for (int value = 0; value < 1 << Byte.SIZE; value++) {
+                if (checksum(header.put(at, (byte) value)) == header.getInt(CHECKSUM_OFFSET)) {
+                    return storeId(header);
+                }
+            }
+            header.put(at, damaged.get(at));
+        }
+        return storeId(header);
+    }
+
     /** The store that the file belongs to. */
     public static StoreId storeId(ByteBuffer header) {
         return StoreId.get(header, STORE_ID_OFFSET);

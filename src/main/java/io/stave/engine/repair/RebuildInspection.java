@@ -185,7 +185,10 @@ final class RebuildInspection {
             Objects.requireNonNullElse(hinted, List.<Damage.LostRecord>of())
                     .forEach(record -> sequences.add(record.version()));
         }
-        return sequences.size() > 0 && sequences.max() <= ManifestEditor.lastKnownSequence(merged);
+        if (sequences.size() == 0) { // it may hold only drops. The log lists its segments in id order
+            return merged.segments().stream().anyMatch(later -> !later.isSealed() && later.id() > segment.id());
+        }
+        return sequences.max() <= ManifestEditor.lastKnownSequence(merged);
     }
 
     /** Finds where the log ends in its newest segments, the only ones that a crash can have torn. */

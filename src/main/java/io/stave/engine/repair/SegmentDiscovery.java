@@ -204,7 +204,7 @@ final class SegmentDiscovery {
             ByteBuffer damaged = ByteBuffer.allocate(FileHeader.LENGTH).order(ByteOrder.LITTLE_ENDIAN);
             file.read(damaged, 0);
             Set<StoreId> guesses = new LinkedHashSet<>(writers());
-            guesses.add(FileHeader.storeId(damaged));
+            guesses.add(FileHeader.probableStoreId(damaged));
             if (merged != null) {
                 guesses.add(merged.storeId());
             }

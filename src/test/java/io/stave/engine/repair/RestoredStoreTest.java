@@ -57,6 +57,24 @@ class RestoredStoreTest {
         }
     }
 
+    @Test
+    void rebuildReadsAnInheritedSegmentWhoseStoreIdIsDamaged() throws IOException {
+        String inherited;
+        try (Stave store = Engine.open(new SimulatedProcess(disk), OPTIONS, INLINE)) {
+            store.put(Keys.key(2), new byte[100]);
+            inherited = store.stats().segments().get(0).fileName();
+        }
+        disk.delete(inherited.replace(".seg", ".hint"));
+        disk.delete(ManifestFile.NAME);
+        disk.forceNames();
+        disk.flip(inherited, 15);
+
+        RepairPlan plan = SimulatedRepair.run(disk, new SimulatedDirectory());
+
+        assertEquals(List.of(), plan.rebuild().leftovers());
+        assertEquals(2, plan.damages().get(0).kept());
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
     void rebuildReportsTheLossOfTheOnlyInheritedOrOwnSegment(int index) throws IOException {
