@@ -75,6 +75,7 @@ public final class StoreComponents {
         try {
             storage.directory.keepLock();
             maintenance.imageSaver.tick();
+            writes.sealer.tick();
             if (statsFile.update()) {
                 storage.errorHandler.recoverable().succeeded(Work.STATS);
             }

@@ -27,7 +27,7 @@ public final class RecoverableErrors {
                 "writes succeed again"),
         SEALS(
                 "complete segments cannot be sealed",
-                "Sealing is retried with the next segment; check whether the disk is full",
+                "Sealing is retried every minute; check whether the disk is full",
                 "complete segments are sealed again"),
         MERGES(
                 "merging in the background failed",

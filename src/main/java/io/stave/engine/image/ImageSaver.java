@@ -145,6 +145,7 @@ public final class ImageSaver {
     private boolean saveBatch(boolean catchUp) throws IOException {
         if (!isWanted()) {
             evict();
+            store.errorHandler.recoverable().succeeded(Work.IMAGE);
             return false;
         }
         long bytes = load.keydir().bytes();
@@ -158,6 +159,9 @@ public final class ImageSaver {
                 : policy().due(changes.getAsLong(), keys, spareTime, SavePolicy.BATCH);
         if (tables.isEmpty()) {
             upToDate = stillIdle;
+            if (upToDate) {
+                store.errorHandler.recoverable().succeeded(Work.IMAGE); // what has failed is no longer due
+            }
             return false;
         }
         // A new image must fit twice, so that it is not evicted as soon as it is complete.

@@ -38,8 +38,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  * <p>The sealer thread writes the hints one at a time: one for each segment it seals and, when idle, those that were
  * found missing at open.
  *
- * <p>Hints are optional. A failure to write one is logged, and a later open scans the segment instead. Only a failed
- * fsync stops the store (I8).
+ * <p>Hints are optional. A failure to write one is logged and retried, and until then an open scans the segment. Only a
+ * failed fsync stops the store (I8).
  *
  * <p>Puts always leave enough disk space for missing hints. Without hints a full store might have to keep tombstones
  * forever, because it could not tell whether older segments contain their keys.
@@ -128,6 +128,8 @@ public final class HintProducer {
             errorHandler.recoverable().failed(Work.HINTS, e);
             if (e.getCause() instanceof CorruptionException damage) {
                 events.corruption(damage); // of the segment that was scanned
+            } else if (e instanceof IOException) {
+                builder.noteRefusal();
             }
         }
     }
@@ -174,6 +176,24 @@ public final class HintProducer {
                 });
             }
         }
+    }
+
+    boolean hasRefusal() {
+        return builder.hasRefusal() && !ended;
+    }
+
+    /** Queues the hints that the disk has refused, of the log and of merges. */
+    void retryRefused() {
+        builder.clearRefusal();
+        List<ListedSegment> withoutHint = segments.list().stream()
+                .filter(segment -> segment.hint().isReady() && !segment.damaged())
+                .filter(segment -> segment.hint().fileLength(0) == 0)
+                .map(Segment::listed)
+                .toList();
+        if (withoutHint.isEmpty()) {
+            errorHandler.recoverable().succeeded(Work.HINTS);
+        }
+        addMissing(withoutHint);
     }
 
     /** Writes the next missing hint. Returns the delay until the next call, like any {@link Worker} duty. */

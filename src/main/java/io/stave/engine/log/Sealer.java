@@ -8,6 +8,7 @@ import io.stave.engine.common.StoreLog;
 import io.stave.engine.common.Worker;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.io.ForceFailedException;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.ObsoleteFiles;
@@ -18,6 +19,7 @@ import io.stave.engine.storage.Storage;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  * sealed.
  */
 public final class Sealer {
+
+    /** A retry may scan the segment for its hint. */
+    private static final long RETRY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final ObsoleteFiles obsoleteFiles;
     private final ManifestEditor manifestEditor;
@@ -44,6 +49,12 @@ public final class Sealer {
     /** Why the oldest segment could not be sealed, or null. Worker only. */
     private @Nullable StaveException failure;
 
+    /** Repeats the seals that have failed. Worker only. */
+    private @Nullable Runnable retry;
+
+    /** When failed seals and hints are retried; null while there are none. Worker only. */
+    private @Nullable Long retryAt;
+
     /** Creates a sealer that runs {@code afterSeal} after each segment. */
     public Sealer(Storage store, HintProducer hints, Runnable afterSeal) {
         this.obsoleteFiles = new ObsoleteFiles(store.directory);
@@ -54,7 +65,34 @@ public final class Sealer {
         this.logger = store.logger;
         this.errorHandler = store.errorHandler;
         this.afterSeal = afterSeal;
-        this.worker = store.worker("stave-seal", hints::rebuildNextMissing);
+        this.worker = store.worker("stave-seal", this::duty);
+    }
+
+    /** Notices the hints that a merge could not write. Called once per second. */
+    public void tick() {
+        if (hints.hasRefusal()) {
+            worker.wake();
+        }
+    }
+
+    /** Without retries, a store that writes little would report a failure long after its cause has gone. */
+    private long duty() {
+        if (retryAt != null && Platform.nanoTime() - retryAt >= 0) {
+            retryAt = null;
+            if (hints.hasRefusal()) {
+                hints.retryRefused();
+            }
+            if (retry != null) {
+                retry.run();
+            }
+        }
+        long delay = hints.rebuildNextMissing();
+        if (retry == null && !hints.hasRefusal()) {
+            retryAt = null;
+            return delay;
+        }
+        retryAt = retryAt == null ? Platform.nanoTime() + RETRY_NANOS : retryAt;
+        return Math.min(delay, Math.max(0, retryAt - Platform.nanoTime()));
     }
 
     /**
@@ -64,15 +102,10 @@ public final class Sealer {
      * @return a future that completes when the attempt ends, successfully or not, or at once if it has no thread
      */
     CompletableFuture<?> seal(List<SegmentAppender> inOrder, Consumer<SegmentAppender> sealed) {
-
         CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
         boolean running = worker.submit(() -> {
             try {
-                for (SegmentAppender appender : inOrder) {
-                    if (!sealOrStop(appender, sealed)) {
-                        return;
-                    }
-                }
+                sealAll(inOrder, sealed);
             } finally {
                 Futures.complete(ended, null);
             }
@@ -120,6 +153,16 @@ public final class Sealer {
         worker.close();
     }
 
+    private void sealAll(List<SegmentAppender> inOrder, Consumer<SegmentAppender> sealed) {
+        retry = null;
+        for (SegmentAppender appender : inOrder) {
+            if (!sealOrStop(appender, sealed)) {
+                retry = errorHandler.failed() ? null : () -> sealAll(inOrder, sealed);
+                return;
+            }
+        }
+    }
+
     private boolean sealOrStop(SegmentAppender appender, Consumer<SegmentAppender> sealed) {
         boolean done = appender.segment().state() != Segment.State.ACTIVE;
         if (done || errorHandler.failed()) {
@@ -145,8 +188,7 @@ public final class Sealer {
             if (errorHandler.failed()) {
                 return false;
             }
-            // The MANIFEST could not be installed, perhaps for lack of space. The segment stays unsealed until the next
-            // one is submitted, or until recovery.
+            // The MANIFEST could not be installed, perhaps for lack of space.
             failure = e;
             errorHandler.recoverable().failed(Work.SEALS, e);
             return false;

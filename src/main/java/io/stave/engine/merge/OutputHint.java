@@ -125,6 +125,7 @@ final class OutputHint implements Closeable {
             failed = true;
             reserved.forEach(Reservation::close);
             store.errorHandler.recoverable().failed(Work.HINTS, e);
+            store.hints.noteRefusal();
             try {
                 close();
             } catch (IOException leftover) {

@@ -49,6 +49,9 @@ public final class HintBuilder {
     /** Creates the table if whole keys must be compared; null if fingerprints suffice. */
     private final @Nullable KeydirFactory<?> byKeys;
 
+    /** Whether the disk has refused a hint, which a later attempt may be able to write. */
+    private volatile boolean refusal;
+
     /** Creates a builder that compares keys by fingerprint. */
     public HintBuilder(StoreDirectory directory, KeyHash hash) {
         this.directory = directory;
@@ -239,5 +242,17 @@ public final class HintBuilder {
             });
             writer.finish();
         }
+    }
+
+    public void noteRefusal() {
+        refusal = true;
+    }
+
+    public boolean hasRefusal() {
+        return refusal;
+    }
+
+    public void clearRefusal() {
+        refusal = false;
     }
 }
