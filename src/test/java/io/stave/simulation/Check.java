@@ -65,6 +65,8 @@ enum Check {
     REPAIR(50),
     /** It names the injury and nothing else, keeps the damaged files, and leaves nothing to repair. */
     REPAIR_REPORT(70),
+    /** It warns of no missing segment or lost drop that the injury cannot explain. */
+    REPAIR_WARNINGS(40),
 
     /** An update from a damaged store keeps the checkpoint's intact copies (I20). */
     LAST_COPY(30),
@@ -81,10 +83,14 @@ enum Check {
     MERGE_GARBAGE(60),
     /** It frees about what its plan has said. */
     MERGE_FORECAST(4),
+    /** It leaves each segment in the encoding that the options ask for. So do background merges. */
+    ENCODING(30),
     /** The documented way out of a full disk works. */
     FULL_DISK(20),
     /** A write that does not fit fails no other. */
     INDEPENDENT_WRITES(20),
+    /** Health reports the work that a failing disk holds up, and that work resumes once the disk does. */
+    OUTAGE(30),
     /** A store that is left alone finishes its work, and its statistics agree with the model. */
     IDLE_STORE(40),
     /** It has no file that it does not need. */

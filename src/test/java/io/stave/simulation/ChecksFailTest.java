@@ -12,6 +12,7 @@ import io.stave.Durability;
 import io.stave.MergePlan;
 import io.stave.MergeReport;
 import io.stave.RecoveryReport;
+import io.stave.SegmentStats;
 import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.StoreFullException;
@@ -28,6 +29,7 @@ import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.TreeSet;
@@ -155,6 +157,9 @@ class ChecksFailTest {
                     case DAMAGED_BACKUP -> this::damageABackupUnnoticed;
                     case DAMAGED_OPEN -> this::openWithWrongValues;
                     case REPAIR_REPORT -> this::damageARunningStoreUnnoticed;
+                    case REPAIR_WARNINGS -> this::loseASegmentUnnoticed;
+                    case ENCODING -> this::ignoreTheCompression;
+                    case OUTAGE -> () -> withHealth(false, Operation.OUTAGE);
                     case COUNTERS -> this::freezeCounters;
                     case SEGMENT_STATS -> this::reportOldSegments;
                     case MERGE_REPORT -> this::reportAnotherMerge;
@@ -304,6 +309,29 @@ class ChecksFailTest {
                 run.store(),
                 List.of(new RepairReport(run).dryRun(run.host.copy())),
                 new Injury(run, run.host.copy(), dice));
+    }
+
+    private void loseASegmentUnnoticed() {
+        run.store().merge();
+        putAll();
+        run.store().merge();
+        SimulatedDirectory files = run.host.copy();
+        Injury injury = new Injury(run, new SimulatedDirectory(), dice);
+        Disks.list(files, ".hint").forEach(hint -> Disks.delete(files, hint));
+        Disks.delete(
+                files,
+                run.store().stats().segments().stream()
+                        .max(Comparator.comparingLong(SegmentStats::liveBytes))
+                        .orElseThrow()
+                        .fileName());
+        Disks.delete(files, "MANIFEST");
+        RepairReport report = new RepairReport(run);
+        report.warnsOfNothingElse(report.dryRun(files), injury);
+    }
+
+    private void ignoreTheCompression() {
+        run.host.switchCompression();
+        run.promises.mergeAll(dice);
     }
 
     // ---- a store that lies

@@ -1,5 +1,7 @@
 package io.stave.simulation;
 
+import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.WritableFile;
 import java.io.IOException;
@@ -24,6 +26,14 @@ final class Disks {
     static byte[] read(SimulatedDirectory disk, String name) {
         try {
             return disk.content(name);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    static SegmentHeader header(SimulatedDirectory disk, String segment) {
+        try (ReadableFile file = disk.open(segment)) {
+            return SegmentHeader.read(file);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

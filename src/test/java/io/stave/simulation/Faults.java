@@ -60,12 +60,7 @@ final class Faults {
                 Fault.EIO_LATE,
                 Fault.ENOSPC,
                 Fault.SHORT_WRITE);
-        int calls = dice.upTo(60);
-        for (int i = dice.oneIn(4) ? dice.upTo(30) : 1; i > 0; i--) {
-            host.disk().failAt(calls + i - 1, fault);
-        }
-        spaceErrorPlanned |= fault == Fault.ENOSPC;
-        run.log(fault + " at call " + calls);
+        plan(fault, dice.upTo(60), dice.oneIn(4) ? dice.upTo(30) : 1);
     }
 
     /** Fails one of the first file operations of a call. A kill may then expose what the call has left behind. */
@@ -73,15 +68,35 @@ final class Faults {
         Operation operation = dice.among(FAILING_CALLS);
         Fault fault = dice.of(Fault.EIO, Fault.EIO_LATE, Fault.EIO_LATE, Fault.SHORT_WRITE, Fault.ENOSPC);
         int call = dice.upTo(operation == Operation.MERGE || operation == Operation.CHECKPOINT ? 100 : 8);
-        host.disk().failAt(call, fault);
-        spaceErrorPlanned |= fault == Fault.ENOSPC;
-        run.log(fault + " at call " + call + " of " + operation);
+        failDuring(operation, fault, call, dice);
+    }
+
+    /** The bytes of a write that has failed may have reached the file all the same. */
+    void failAppend(Dice dice) {
+        Operation operation = dice.of(Operation.PUT, Operation.BATCH, Operation.DELETE, Operation.DROP);
+        failDuring(
+                operation,
+                dice.of(Fault.EIO_LATE, Fault.EIO_LATE, Fault.SHORT_WRITE).on(Call.WRITE),
+                1,
+                dice);
+    }
+
+    private void failDuring(Operation operation, Fault fault, int call, Dice dice) {
+        plan(fault, call, 1);
         run.tolerating(() -> operation.run(run, dice));
         if (dice.oneIn(2)) {
             host.kill();
             host.restart(dice);
             Operation.READ_ALL.run(run, dice);
         }
+    }
+
+    private void plan(Fault fault, int firstCall, int times) {
+        for (int i = 0; i < times; i++) {
+            host.disk().failAt(firstCall + i, fault);
+        }
+        spaceErrorPlanned |= fault == Fault.ENOSPC;
+        run.log(fault + " at call " + firstCall);
     }
 
     void crowded() {

@@ -157,7 +157,7 @@ final class Followers {
                 return "a lost write or another directory";
             }
             // The store gives up retention while it cannot tell that it has space.
-            return run.includes(Operation.IO_ERROR) ? "an I/O error" : run.host.faults.shortage();
+            return run.includesDiskErrors() ? "an I/O error" : run.host.faults.shortage();
         }
 
         private Changes feed() {

@@ -2,6 +2,7 @@ package io.stave.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import io.stave.Durability;
 import io.stave.SegmentStats;
 import io.stave.StaveException;
 import io.stave.simulation.KeyUniverse.Span;
@@ -60,6 +61,9 @@ final class FullDisk {
     }
 
     private void empty() {
+        if (dice.oneIn(2)) {
+            freeSpaceWithAPut();
+        }
         Span most = run.keys.between(1, keys);
         if (run.includes(Operation.DROP)) {
             Write drop = Writes.one(run, dice, writes -> writes.dropOne(most));
@@ -84,21 +88,36 @@ final class FullDisk {
         run.reach(Milestone.FULL_DISK_EMPTIED);
     }
 
+    /** Fills the last bytes with ever longer values. The one that is refused must fit together with a delete. */
+    private void freeSpaceWithAPut() {
+        for (int length = SMALL_VALUE; length < 4 * SMALL_VALUE && frees(1, 2 * length); length++) {
+            Effect.Put put = run.workload.put(0, new byte[length], Value.NO_EXPIRY);
+            if (apply(List.of(put)).failure != null) {
+                assertNull(apply(List.of(new Effect.Delete(1), put)).failure, "a commit that frees space");
+                return;
+            }
+        }
+    }
+
+    /** The record of a blob is short, and a merge may have compressed or dropped another. */
+    private boolean frees(int key, int bytes) {
+        Value value = run.history.current()[key];
+        return value != null
+                && value.bytes.length > bytes
+                && value.expiry == Value.NO_EXPIRY
+                && run.configuration.content() != Configuration.Content.COMPRESSIBLE;
+    }
+
     private Effect.Put smallPut(int key) {
         return run.workload.put(key, new byte[SMALL_VALUE], Value.NO_EXPIRY);
     }
 
     /** A queue that counts its completed jobs also puts a little with each delete. */
     private void delete(int key, boolean counts) {
-        Value value = run.history.current()[key];
-        if (value == null) {
+        if (run.history.current()[key] == null) {
             return;
         }
-        // The record of a blob is short, and a merge may have compressed or dropped another.
-        boolean frees = value.bytes.length > 10
-                && value.expiry == Value.NO_EXPIRY
-                && run.configuration.content() != Configuration.Content.COMPRESSIBLE;
-        List<Effect> effects = counts && frees
+        List<Effect> effects = counts && frees(key, 10)
                 ? List.of(new Effect.Delete(key), run.workload.put(0, new byte[1], Value.NO_EXPIRY))
                 : List.of(new Effect.Delete(key));
         if (apply(effects).failure != null) {
@@ -129,21 +148,25 @@ final class FullDisk {
         }
         run.promises.endFaultsAndViews(dice);
         int length = Math.min(run.host.options().blobThreshold(), 20_000);
-        List<Effect> oversized = puts(0, (int) run.configuration.volumeBytes() / length + 1, new byte[length]);
+        // Longer than the free space, but short enough to share a group.
+        List<Effect> oversized = puts(0, (int) run.host.disk().free() / length + 1, new byte[length]);
         boolean fits = run.store().health().diskHeadroom();
-        Write[] small = new Write[3];
+        Write[] small = new Write[6];
         Round round = new Round(run, dice);
         try {
-            Writes.start(run, round, dice, writes -> writes.apply(oversized));
             for (int i = 0; i < small.length; i++) {
                 int index = i;
                 Effect.Put put = smallPut(run.anyKey(dice));
-                Writes.start(run, round, dice, writes -> small[index] = writes.putOne(put));
+                Writes.start(run, round, dice, writes -> small[index] = writes.putOne(put, Durability.SYNC));
+                if (i == 0) {
+                    run.scheduler.sleep(run.configuration.fsyncNanos() / 4); // the others gather during its fsync
+                    Writes.start(run, round, dice, writes -> writes.apply(oversized));
+                }
             }
         } finally {
             round.finish();
         }
-        String reason = fits && run.store().health().diskHeadroom() ? run.host.faults.disturbance() : "a full disk";
+        String reason = fits ? run.host.faults.disturbance() : "a full disk";
         run.ledger.makeUnless(reason, Check.INDEPENDENT_WRITES, () -> {
             for (Write put : small) {
                 assertNull(put.failure, "a small put next to a batch that does not fit");

@@ -3,6 +3,7 @@ package io.stave.simulation;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 
+import io.stave.Compression;
 import io.stave.MergeReport;
 import io.stave.Options;
 import io.stave.ReadOnlyStave;
@@ -120,6 +121,11 @@ final class Host implements StoreListener {
     ReadOnlyStave openBeforeAnyExpiry(SimulatedDirectory files) {
         return ReadOnlyEngine.open(
                 access(files), Options.defaults().clock(InstantSource.fixed(Instant.EPOCH)), settings);
+    }
+
+    /** Applies to the next opens, until one draws new options. */
+    void switchCompression() {
+        options = options.compression(options.compression() == Compression.ZSTD ? Compression.NONE : Compression.ZSTD);
     }
 
     // ---- faults

@@ -8,12 +8,9 @@ import io.stave.engine.io.SimulatedDirectory;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
 /** Damages the files of a closed store, and knows which keys the damaged bytes held. A repair may lose no others. */
 final class Injury {
@@ -21,7 +18,6 @@ final class Injury {
     private final Simulation run;
     private final SimulatedDirectory files;
     private final Map<String, List<SegmentRecord>> segments = new TreeMap<>();
-    private final Set<String> touched = new HashSet<>();
     private final boolean losesManifest;
     private boolean losesSegment;
     private boolean staleManifest;
@@ -29,11 +25,8 @@ final class Injury {
     private final BitSet held = new BitSet();
     private final BitSet afterCut = new BitSet();
 
-    /** The segment that it has damaged or deleted, and its intact content. */
-    @Nullable
-    String segment;
-
-    byte[] original = {};
+    /** The intact content of the segments that it has damaged or deleted. */
+    final Map<String, byte[]> originals = new TreeMap<>();
 
     Injury(Simulation run, SimulatedDirectory files, Dice dice) {
         this.run = run;
@@ -58,11 +51,11 @@ final class Injury {
 
     /** Whether it has left all segments intact. */
     boolean isEmpty() {
-        return touched.isEmpty();
+        return originals.isEmpty();
     }
 
     boolean touches(String name) {
-        return touched.contains(name);
+        return originals.containsKey(name);
     }
 
     /** An operator copies an earlier MANIFEST over the present one. */
@@ -118,12 +111,11 @@ final class Injury {
     private void damageSegment(Dice dice) {
         String name = List.copyOf(segments.keySet()).get(segments.size() - dice.upTo(segments.size()));
         String hint = name.replace(".seg", ".hint");
-        if (!touched.add(name)) {
+        if (touches(name)) {
             return;
         }
         run.repairs.injuredSegments.add(name);
-        segment = name;
-        original = Disks.read(files, name);
+        originals.put(name, Disks.read(files, name));
         if (dice.oneIn(4)) {
             delete(hint);
         }

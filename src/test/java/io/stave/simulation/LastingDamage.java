@@ -179,6 +179,7 @@ final class LastingDamage {
         run.idle(Duration.ofSeconds(5));
         assertFalse(isInHealth(), "the store still reports " + file);
         assertEquals(List.of(), Disks.list(run.host.disk(), file), "the damaged file stays");
+        run.reader.close(); // one that is behind still shows the damaged record
         run.host.faults.damageIsGone();
         run.reach(Milestone.DAMAGE_MENDED);
     }

@@ -128,7 +128,7 @@ final class Misuse {
 
     /** The function invalidates its own read. Its first direct write is applied, and the second refused. */
     private void writeInsideTransaction() {
-        if (run.host.faults.hindrance() != null || run.includes(Operation.IO_ERROR) || run.configuration.observed()) {
+        if (run.host.faults.hindrance() != null || run.includesDiskErrors() || run.configuration.observed()) {
             useWriter();
             return;
         }

@@ -60,6 +60,7 @@ enum Operation {
     MERGE_SOME(40, 3, (run, dice) -> run.promises.mergeSome(dice)),
     IDLE(70, 6, (run, dice) -> run.idle(Duration.ofMillis(dice.upTo(dice.oneIn(10) ? 100_000 : 5_000)))),
     SETTLE(30, 1, (run, dice) -> run.promises.settle(dice)),
+    CONVERT(40, 2, (run, dice) -> run.promises.convert(dice)),
     REOPEN(50, 2, (run, dice) -> run.host.restart(dice)),
     CLOSE_UNDER_LOAD(20, 3, (run, dice) -> run.host.closeUnderLoad(dice)),
     SHORT_PROCESS(20, 2, Costs::shortProcess),
@@ -72,6 +73,8 @@ enum Operation {
     KILL(30, 2, (run, dice) -> run.host.crashSoon(dice, false)),
     POWER_CUT(30, 2, (run, dice) -> run.host.crashSoon(dice, true)),
     IO_ERROR(25, 4, Operation::ioError),
+    FAILED_APPEND(15, 2, (run, dice) -> run.host.faults.failAppend(dice)),
+    OUTAGE(15, 1, (run, dice) -> new Outage(run, dice).run()),
     CROWDED_DISK(10, 1, (run, dice) -> run.host.crowd(dice)),
     INTERRUPT(15, 5, Operation::interrupted),
     HEAL(90, 1, (run, dice) -> run.host.heal()),
@@ -123,7 +126,8 @@ enum Operation {
     boolean suits(Configuration configuration) {
         return switch (this) {
             case FILL_DISK, OVERSIZED_BATCH -> configuration.volumeBytes() != Configuration.LARGE_VOLUME;
-            case LASTING_DAMAGE -> configuration.volumeBytes() == Configuration.LARGE_VOLUME;
+            case CONVERT -> configuration.content() == Configuration.Content.COMPRESSIBLE;
+            case LASTING_DAMAGE, OUTAGE -> configuration.volumeBytes() == Configuration.LARGE_VOLUME;
             case SET_EXPIRY, RELATIVE_EXPIRY, CACHE, CLOCK_JUMP -> configuration.expiringPercent() > 0;
             case KEEP_SCANNING, COMMANDS -> configuration.expiringPercent() == 0;
             case LOSE_CACHES, SHORT_PROCESS -> configuration.savesImage();

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.Compression;
 import io.stave.Durability;
 import io.stave.MergePlan;
 import io.stave.MergePolicy;
@@ -72,7 +73,8 @@ final class Promises {
     }
 
     /** Names what can have kept the store from its background work, or returns null. */
-    private @Nullable String hindrance() {
+    @Nullable
+    String hindrance() {
         // A segment in which damage was found is merged only on its own, also after a restart.
         boolean marked = run.includes(Operation.DAMAGE_RECORD)
                 && run.store().peekStats().damage().segments() > 0;
@@ -144,6 +146,7 @@ final class Promises {
                     garbage <= delayed + overhead,
                     () -> "a merge has left " + garbage + " dead bytes: " + after.segments());
         });
+        run.ledger.makeUnless(dropsWait ? "a delayed drop" : hindrance(), Check.ENCODING, () -> checkEncoding(after));
         run.ledger.makeUnless(dropsWait ? "a delayed drop" : whyUnpredictable(), Check.MERGE_FORECAST, () -> {
             run.reachIf(before.unfinishedDrops() > 0, Milestone.FORECAST_WITH_DROP);
             long freed = before.space().liveBytes()
@@ -158,6 +161,33 @@ final class Promises {
                             .sum();
             assertEquals(freed, plan.reclaimableBytes(), tolerance, "the forecast of the merge");
         });
+    }
+
+    /** Reopens the store with the other compression, and lets a merge or the background convert it. */
+    void convert(Dice dice) {
+        if (!Operation.CONVERT.suits(run.configuration)) {
+            return;
+        }
+        endFaultsAndViews(dice);
+        run.host.close(dice);
+        run.host.switchCompression();
+        run.host.open(dice);
+        if (run.host.options().mergePolicy().isAutomatic() && dice.oneIn(2)) {
+            settle(dice);
+        } else {
+            mergeAll(dice);
+        }
+    }
+
+    private void checkEncoding(Stats stats) {
+        boolean compresses = run.host.options().compression() == Compression.ZSTD;
+        SimulatedDirectory files = run.host.copy();
+        for (SegmentStats segment : stats.segments()) {
+            boolean merged = Disks.list(files, segment.fileName()).isEmpty();
+            if (segment.state() == SegmentStats.State.SEALED && segment.liveBytes() > 0 && !merged) {
+                assertEquals(compresses, Disks.header(files, segment.fileName()).compressed(), segment::toString);
+            }
+        }
     }
 
     private long bytesExpiredSince(long millis) {
@@ -199,9 +229,7 @@ final class Promises {
     void settle(Dice dice) {
         endFaultsAndViews(dice);
         run.idle(Duration.ofSeconds(10));
-        for (int i = 0; i < 20 && run.store().stats().unfinishedDrops() > 0; i++) {
-            run.idle(Duration.ofSeconds(10));
-        }
+        awaitDrops();
         if (run.host.needsRestart()) {
             return;
         }
@@ -216,6 +244,12 @@ final class Promises {
         countsAgree(dice);
     }
 
+    void awaitDrops() {
+        for (int i = 0; i < 20 && run.store().stats().unfinishedDrops() > 0; i++) {
+            run.idle(Duration.ofSeconds(10));
+        }
+    }
+
     private void checkIdleStore(Dice dice) {
         run.history.durableUpTo(run.history.lastVersion());
         run.idle(Duration.ofSeconds(3));
@@ -225,6 +259,9 @@ final class Promises {
         }
         Stats stats = run.store().stats();
         run.ledger.make(Check.IDLE_STORE, () -> checkWorkIsDone(stats));
+        if (run.host.options().mergePolicy().isAutomatic() && !stats.merges().running()) {
+            run.ledger.make(Check.ENCODING, () -> checkEncoding(stats));
+        }
         // After a lossy repair, the store cannot tell its own leftovers from files that were put back.
         boolean strays = run.hasReached(Milestone.REPAIRED)
                 && run.store().health().describe().contains("not part of the store");
@@ -245,7 +282,7 @@ final class Promises {
         run.followers.catchUp(dice);
     }
 
-    private void checkWorkIsDone(Stats stats) {
+    void checkWorkIsDone(Stats stats) {
         StoreHealth health = run.store().health();
         assertTrue(health.ready(), health::describe);
         assertEquals(0, stats.unfinishedDrops(), "unfinished drops");

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.repair.Damage;
@@ -14,6 +15,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Checks that a repair names the injury and nothing else, keeps the damaged files, and leaves nothing to repair. */
 final class RepairReport {
@@ -72,25 +74,36 @@ final class RepairReport {
                     damage.records().forEach(lost -> checkLostRecord(plan, lost, injury));
                 }
             }
-            // The sequences of failed writes leave a gap, which looks like a missing segment.
-            boolean gapless = plan.rebuild() == null || !mayHaveFailedWrites();
-            if (!injury.mayHaveLostDrop() && gapless) {
-                assertEquals(List.of(), plan.mayHaveHeldDrops());
-            }
             if (plan.rebuild() != null) {
                 plan.rebuild().warnings().forEach(warning -> assertFalse(warning.contains("null"), warning));
             }
-            if (plan.rebuild() != null && injury.isEmpty() && gapless) {
-                assertEquals(0, plan.rebuild().missingSegments());
-                assertFalse(plan.rebuild().warnings().toString().contains("segments are missing"));
-            }
         });
+        warnsOfNothingElse(plan, injury);
     }
 
-    private boolean mayHaveFailedWrites() {
-        return run.host.hasSmallDisk()
-                || Stream.of(Operation.KILL, Operation.POWER_CUT, Operation.IO_ERROR, Operation.CROWDED_DISK)
-                        .anyMatch(run::includes);
+    void warnsOfNothingElse(RepairPlan plan, Injury injury) {
+        run.ledger.makeUnless(
+                plan.rebuild() == null ? null : whySequencesHaveGaps(injury), Check.REPAIR_WARNINGS, () -> {
+                    if (!injury.mayHaveLostDrop()) {
+                        assertEquals(List.of(), plan.mayHaveHeldDrops());
+                    }
+                    if (plan.rebuild() != null && injury.isEmpty()) {
+                        assertEquals(0, plan.rebuild().missingSegments());
+                        assertFalse(plan.rebuild().warnings().toString().contains("segments are missing"));
+                    }
+                });
+    }
+
+    /** Without the MANIFEST, a gap looks like a missing segment. */
+    private @Nullable String whySequencesHaveGaps(Injury injury) {
+        if (run.repairs.hasLostCaches() && !injury.originals.keySet().containsAll(run.repairs.injuredSegments)) {
+            return "an earlier loss that MERGED may not record";
+        }
+        boolean failures = run.host.hasSmallDisk()
+                || Stream.of(Operation.KILL, Operation.POWER_CUT, Operation.CROWDED_DISK)
+                        .anyMatch(run::includes)
+                || run.includesDiskErrors();
+        return failures ? "failed writes" : null;
     }
 
     private void checkLostRecord(RepairPlan plan, Damage.LostRecord lost, Injury injury) {
@@ -115,7 +128,7 @@ final class RepairReport {
             assertEquals(List.of(), second.tables());
             second.manifest().segments().stream()
                     .filter(segment -> segment.isSealed())
-                    .map(segment -> String.format("%016x.hint", segment.id()))
+                    .map(segment -> HintFile.name(segment.id()))
                     .forEach(hint -> assertEquals(List.of(hint), Disks.list(repaired, hint)));
             for (String name : Disks.list(damaged, ".seg")) {
                 boolean hasRecords =

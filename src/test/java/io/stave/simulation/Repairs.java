@@ -190,14 +190,23 @@ final class Repairs {
             plan.losses().blobs().forEach(put -> repaired.delete(put.key(), put.version(), WriteOptions.defaults()));
             state = compare(repaired, plans, injury);
         }
-        if (injury.segment != null && plan.losses().keys() > 0 && plans.size() == 1) {
-            run.ledger.make(Check.STRAY_FILE, () -> putBack(files, injury));
+        for (Damage damage : plan.losses().keys() > 0 && plans.size() == 1 ? plan.damages() : List.<Damage>of()) {
+            if (injury.touches(damage.file())
+                    && damage.records() != null
+                    && !damage.records().isEmpty()) {
+                run.ledger.make(Check.STRAY_FILE, () -> putBack(files, damage.file(), injury));
+            }
         }
         addExpired(files, state);
-        if (before.equals(storeId(files))) {
-            run.backups.repaired(state);
+        // A stale MANIFEST whose last segments are gone is a rollback. And only its MANIFEST named a restored store
+        // that had written nothing.
+        boolean rolledBack = injury.hasStaleManifest()
+                && plans.get(0).rebuild() == null
+                && !plans.get(0).damages().isEmpty();
+        if (rolledBack || !before.equals(storeId(files))) {
+            run.backups.chooseNewDirectory();
         } else {
-            run.backups.chooseNewDirectory(); // only its MANIFEST named a restored store that had written nothing
+            run.backups.repaired(state);
         }
         run.history.restart(state);
         run.host.makeRoomFor(files);
@@ -276,16 +285,16 @@ final class Repairs {
     }
 
     /** The operator finds the intact segment after the repair, and copies it into the store. */
-    private void putBack(SimulatedDirectory repaired, Injury injury) {
+    private void putBack(SimulatedDirectory repaired, String segment, Injury injury) {
         SimulatedDirectory files = repaired.afterCrash(CrashState.everything());
-        run.log("put " + injury.segment + " back");
-        files.damage(injury.segment, injury.original);
+        run.log("put " + segment + " back");
+        files.damage(segment, injury.originals.get(segment));
         try (Stave store = Engine.open(run.host.access(files), MANUAL, run.host.settings())) {
             store.merge();
             String health = run.lie.apply(store).health().describe();
-            assertTrue(health.contains(injury.segment), () -> injury.segment + " is not reported: " + health);
+            assertTrue(health.contains(segment), () -> segment + " is not reported: " + health);
         }
-        assertArrayEquals(injury.original, Disks.read(files, injury.segment));
+        assertArrayEquals(injury.originals.get(segment), Disks.read(files, segment));
     }
 
     /** Returns the files that a power cut leaves. The repair has announced its plan before it changes any. */

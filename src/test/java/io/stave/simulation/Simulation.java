@@ -157,6 +157,10 @@ final class Simulation {
         return lie.apply(host.store());
     }
 
+    boolean includesDiskErrors() {
+        return includes(Operation.IO_ERROR) || includes(Operation.FAILED_APPEND) || includes(Operation.OUTAGE);
+    }
+
     /** Whether this run includes an operation. Other operations then use its feature or its fault too. */
     boolean includes(Operation operation) {
         return scenario.operations().contains(operation);
