@@ -147,7 +147,9 @@ final class Promises {
                     () -> "a merge has left " + garbage + " dead bytes: " + after.segments());
         });
         run.ledger.makeUnless(dropsWait ? "a delayed drop" : hindrance(), Check.ENCODING, () -> checkEncoding(after));
-        run.ledger.makeUnless(dropsWait ? "a delayed drop" : whyUnpredictable(), Check.MERGE_FORECAST, () -> {
+        // A forecast leaves out a damaged segment, which the merge may be able to mend.
+        String unpredictable = before.damage().segments() > 0 ? "a damaged file" : whyUnpredictable();
+        run.ledger.makeUnless(dropsWait ? "a delayed drop" : unpredictable, Check.MERGE_FORECAST, () -> {
             run.reachIf(before.unfinishedDrops() > 0, Milestone.FORECAST_WITH_DROP);
             long freed = before.space().liveBytes()
                     + before.space().deadBytes()
