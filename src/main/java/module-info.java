@@ -1,6 +1,7 @@
 /**
- * Stave, an embeddable, durable key-value store. The API is in {@code io.stave}, with integrations for caching in
- * {@code io.stave.cache}, Micrometer in {@code io.stave.metrics} and Spring Boot in {@code io.stave.spring}.
+ * Stave, an embeddable, durable key-value store. The API is in {@code io.stave} and {@code io.stave.backup}, with
+ * integrations for caching in {@code io.stave.cache}, Micrometer in {@code io.stave.metrics} and Spring Boot in
+ * {@code io.stave.spring}.
  *
  * @since 0.1
  */
@@ -21,6 +22,7 @@ module io.stave {
     requires static spring.context; // Spring Boot and Spring cache integrations only
 
     exports io.stave;
+    exports io.stave.backup;
     exports io.stave.cache;
     exports io.stave.metrics;
     exports io.stave.spring;

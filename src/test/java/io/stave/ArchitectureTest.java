@@ -47,24 +47,27 @@ import org.junit.jupiter.api.Test;
  * <pre>
  * adapters --&gt; API &lt;--&gt; engine
  *               ^          ^
+ * backup -------+----------+
+ *   ^           |          |
  * cli ----------+----------+
  * </pre>
  *
- * All of them share the value types in {@code internal}, which use no other layer. API, adapters, engine and those
- * types make up the library jar. The crash test kit uses only the API, except for its {@code Recorder}, and nothing
- * uses it.
+ * All of them share the value types in {@code internal}, which use no other layer. API, adapters, backup, engine and
+ * those types make up the library jar. The crash test kit uses only the API, except for its {@code Recorder}, and
+ * nothing uses it.
  */
 @Tag("checks")
 class ArchitectureTest {
     private static final DescribedPredicate<JavaClass> API = resideInAPackage("io.stave");
     private static final DescribedPredicate<JavaClass> ADAPTERS =
             resideInAnyPackage("io.stave.cache..", "io.stave.metrics..", "io.stave.spring..");
+    private static final DescribedPredicate<JavaClass> BACKUP = resideInAPackage("io.stave.backup..");
     private static final DescribedPredicate<JavaClass> ENGINE = resideInAPackage("io.stave.engine..");
     private static final DescribedPredicate<JavaClass> INTERNAL = resideInAPackage("io.stave.internal");
     private static final DescribedPredicate<JavaClass> CLI = resideInAPackage("io.stave.cli..");
     private static final DescribedPredicate<JavaClass> CRASH_TEST = resideInAPackage("io.stave.crashtest..");
     private static final DescribedPredicate<JavaClass> LIBRARY =
-            API.or(ADAPTERS).or(ENGINE).or(INTERNAL);
+            API.or(ADAPTERS).or(BACKUP).or(ENGINE).or(INTERNAL);
 
     private static final DescribedPredicate<JavaClass> STAVE = belongToAnyOf(Stave.class);
     private static final DescribedPredicate<JavaClass> ENGINE_IO = resideInAPackage("io.stave.engine.io..");
@@ -90,6 +93,7 @@ class ArchitectureTest {
         var layers = layeredArchitecture().consideringOnlyDependenciesInLayers();
         layers = layers.layer("API").definedBy(API);
         layers = layers.layer("adapters").definedBy(ADAPTERS);
+        layers = layers.layer("backup").definedBy(BACKUP);
         layers = layers.layer("engine").definedBy(ENGINE);
         layers = layers.layer("internal").definedBy(INTERNAL);
         layers = layers.layer("cli").definedBy(CLI);
@@ -99,7 +103,8 @@ class ArchitectureTest {
         layers = layers.whereLayer("engine").mayOnlyAccessLayers("API", "internal");
         layers = layers.whereLayer("internal").mayNotAccessAnyLayer();
         layers = layers.whereLayer("adapters").mayOnlyAccessLayers("API", "internal");
-        layers = layers.whereLayer("cli").mayOnlyAccessLayers("API", "engine", "internal");
+        layers = layers.whereLayer("backup").mayOnlyAccessLayers("API", "engine", "internal");
+        layers = layers.whereLayer("cli").mayOnlyAccessLayers("API", "backup", "engine", "internal");
         layers = layers.whereLayer("crashtest").mayOnlyAccessLayers("API");
         layers = layers.whereLayer("crashtest").mayNotBeAccessedByAnyLayer();
         // The recorder runs only in child JVMs, which have the engine on their class path.
@@ -160,7 +165,7 @@ class ArchitectureTest {
                 + "|.*(Condition\\.await|Semaphore\\.acquire|Future\\.(join|get)\\().*";
         Set<String> ofRealFiles =
                 Set.of("PinnedDirectory", "PositionalChannel", "UninterruptibleMapper", "UnpackedLibraries");
-        Set<String> callers = classesCalling(ENGINE, calls);
+        Set<String> callers = classesCalling(ENGINE.or(BACKUP), calls);
         callers.removeAll(ofRealFiles);
         assertEquals(Set.of("ControlledThread", "Platform", "RandomBytes", "Scheduler"), callers);
     }
@@ -316,7 +321,7 @@ class ArchitectureTest {
         assertFalse(module.isOpen());
         assertEquals(Set.of(), module.opens());
         assertEquals(
-                Set.of("io.stave", "io.stave.cache", "io.stave.metrics", "io.stave.spring"),
+                Set.of("io.stave", "io.stave.backup", "io.stave.cache", "io.stave.metrics", "io.stave.spring"),
                 module.exports().stream().map(Object::toString).collect(toSet()));
         assertEquals(
                 Set.of("java.base", "jdk.unsupported", "org.agrona"),

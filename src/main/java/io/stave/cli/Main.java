@@ -1,6 +1,7 @@
 package io.stave.cli;
 
 import io.stave.StaveException;
+import io.stave.cli.backup.BackupCommand;
 import io.stave.cli.commands.CheckpointCommand;
 import io.stave.cli.commands.MergeCommand;
 import io.stave.cli.commands.RepairCommand;
@@ -102,6 +103,7 @@ public final class Main implements Runnable {
         COMMANDS.put("segment", SegmentCommand.class);
         COMMANDS.put("manifest", ManifestCommand.class);
         COMMANDS.put("merge", MergeCommand.class);
+        COMMANDS.put("backup", BackupCommand.class);
         COMMANDS.put("checkpoint", CheckpointCommand.class);
         COMMANDS.put("restore", RestoreCommand.class);
         COMMANDS.put("repair", RepairCommand.class);

@@ -14,7 +14,6 @@ final class ServerCommands {
             Map.entry("serve", "Serve a store over HTTP, gRPC and the Redis protocol."),
             Map.entry("token", "Create, list and revoke the server's tokens."),
             Map.entry("cluster", "Create and manage a cluster of replicated servers."),
-            Map.entry("backup", "Create and restore backups of a server."),
             Map.entry("follow", "Keep a copy of a server's data up to date."));
 
     private ServerCommands() {}

@@ -24,6 +24,7 @@ import io.stave.StoreFullException;
 import io.stave.StoreHealth;
 import io.stave.StoreIOException;
 import io.stave.WriteOptions;
+import io.stave.engine.backup.CheckpointView;
 import io.stave.engine.backup.Checkpoints;
 import io.stave.engine.backup.Restore;
 import io.stave.engine.blob.BlobCommit;
@@ -445,6 +446,13 @@ public final class Engine extends AbstractStoreReader
     @Override
     public CheckpointReport checkpointForUpload(Path path) {
         return withCheckpoints(path, Checkpoints::takeForUpload);
+    }
+
+    @Override
+    public CheckpointView.Source views() {
+        StackGuard.ensureRoom();
+        ensureOpen();
+        return components.maintenance.checkpoints;
     }
 
     @Override

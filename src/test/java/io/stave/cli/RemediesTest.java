@@ -54,7 +54,7 @@ class RemediesTest {
     @CsvSource({".seg, value of old9", ".seg, STAVESEG", ".blob, large old"})
     void restoringDamagedFileFromBackup(String suffix, String text) throws IOException {
         Path damaged = sample.damage(suffix, text);
-        assertContains("restore the file from a backup", sample.run(3, "verify"));
+        assertContains("--from=BACKUPS", sample.run(3, "verify"));
         restoreFromBackup(damaged);
         sample.assertIntact();
     }
@@ -64,7 +64,7 @@ class RemediesTest {
     void restoringMissingFileFromBackup(String suffix) throws IOException {
         Path file = sample.files(suffix).get(0);
         Files.delete(file);
-        assertContains("restore the file from a backup", sample.run(3, "verify"));
+        assertContains("--from=BACKUPS", sample.run(3, "verify"));
         restoreFromBackup(file);
         sample.assertIntact();
     }

@@ -163,7 +163,7 @@ class WrongBackupTest {
             killed = fork("killed", "copy");
         }
         killed.damage(".seg", "damage me");
-        assertContains("no backup has this segment", killed.run(3, "verify"));
+        assertContains("--from=BACKUPS", killed.run(3, "verify"));
     }
 
     @Test

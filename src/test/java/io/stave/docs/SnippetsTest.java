@@ -21,6 +21,7 @@ class SnippetsTest {
             import io.micrometer.core.instrument.*;
             import io.micrometer.core.instrument.simple.*;
             import io.stave.*;
+            import io.stave.backup.*;
             import io.stave.cache.*;
             import io.stave.metrics.*;
             import java.io.*;

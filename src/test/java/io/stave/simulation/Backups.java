@@ -291,7 +291,7 @@ final class Backups {
         run.host.open(dice);
     }
 
-    private void continueOn(SimulatedDirectory files, Value[] state, Dice dice) {
+    void continueOn(SimulatedDirectory files, Value[] state, Dice dice) {
         run.history.restart(state);
         chooseNewDirectory();
         run.host.replaceDisk(files);
@@ -310,6 +310,7 @@ final class Backups {
     }
 
     void chooseNewDirectory() {
+        run.generations.storeReplaced();
         previous = null;
     }
 

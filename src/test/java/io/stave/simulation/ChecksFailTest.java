@@ -155,6 +155,8 @@ class ChecksFailTest {
                     case REFUSAL -> this::acceptAnyChunk;
                     case INTERVAL -> this::ignoreIntervals;
                     case DAMAGED_BACKUP -> this::damageABackupUnnoticed;
+                    case GENERATION -> () -> withMissingKey(Operation.BACK_UP);
+                    case MENDED -> this::emptyTheRepository;
                     case DAMAGED_OPEN -> this::openWithWrongValues;
                     case REPAIR_REPORT -> this::damageARunningStoreUnnoticed;
                     case REPAIR_WARNINGS -> this::loseASegmentUnnoticed;
@@ -520,6 +522,17 @@ class ChecksFailTest {
     private void throwAnotherErrorThanTheInjectedOne() {
         run.host.excuse(injectedError());
         run.host.excuse(new StoreIOException("reading failed", new IOException("Input/output error")));
+    }
+
+    private void emptyTheRepository() {
+        while (run.generations.isEmpty()) {
+            run.generations.create(dice);
+        }
+        SimulatedDirectory files = run.generations.files.directory("files");
+        Disks.list(files, "").forEach(name -> Disks.delete(files, name));
+        for (int i = 0; i < MAX_TRIES; i++) {
+            run.repairs.damageAndRepair(dice, true);
+        }
     }
 
     private void damageABackupUnnoticed() {

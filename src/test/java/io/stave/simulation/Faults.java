@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import io.stave.BackupException;
 import io.stave.CorruptionException;
 import io.stave.SnapshotOverflowException;
 import io.stave.StaveException;
@@ -121,6 +122,12 @@ final class Faults {
     /** Whether a reader's exception names a blob that is lost, which it cannot tell from a replaced one. */
     boolean namesDamagedFile(StaveException e) {
         return damagedFiles.stream().anyMatch(e.getMessage()::startsWith);
+    }
+
+    /** Explains why a backup has missed a blob. */
+    @Nullable
+    String lostBlob(BackupException e) {
+        return damagedFiles.stream().anyMatch(e.getMessage()::contains) ? "a damaged file" : lapsedBlob(e);
     }
 
     void damageIsGone() {

@@ -35,7 +35,7 @@ final class Injury {
         this.losesManifest = dice.oneIn(2) && segments.size() > 1; // or nothing may show that this was a store
         List<String> blobs = Disks.list(files, ".blob");
         if (!blobs.isEmpty() && dice.oneIn(5)) {
-            deleteBlob(dice.among(blobs));
+            damageBlob(dice.among(blobs), dice);
         } else if (!segments.isEmpty() && !dice.oneIn(4)) {
             damageSegment(dice);
             if (dice.oneIn(4)) {
@@ -93,7 +93,7 @@ final class Injury {
         return afterCut.get(key);
     }
 
-    private void deleteBlob(String blob) {
+    private void damageBlob(String blob, Dice dice) {
         long id = Long.parseLong(blob.substring(0, blob.indexOf('.')), 16);
         segments.forEach((name, records) -> {
             ByteBuffer content = SegmentRecord.content(files, name);
@@ -105,7 +105,11 @@ final class Injury {
                 }
             }
         });
-        delete(blob);
+        if (dice.oneIn(2)) {
+            delete(blob);
+        } else {
+            run.repairs.flip(files, blob, dice);
+        }
     }
 
     private void damageSegment(Dice dice) {

@@ -68,6 +68,8 @@ enum Operation {
     MANY_CHECKPOINTS(3, 1, (run, dice) -> run.backups.many()),
     READ_BACKUP(60, 1, (run, dice) -> run.backups.verify(dice)),
     FORK(30, 1, (run, dice) -> run.backups.fork(dice)),
+    BACK_UP(25, 4, (run, dice) -> run.generations.create(dice)),
+    GO_BACK(8, 1, (run, dice) -> run.generations.goBack(dice)),
     ROLL_BACK(10, 2, (run, dice) -> run.backups.rollBack(dice)),
 
     KILL(30, 2, (run, dice) -> run.host.crashSoon(dice, false)),

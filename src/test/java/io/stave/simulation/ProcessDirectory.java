@@ -108,7 +108,12 @@ final class ProcessDirectory implements StoreDirectory {
     @Override
     public StoreDirectory subdirectory(String name) throws IOException {
         enter(Call.CREATE, name, 0);
-        ProcessDirectory child = new ProcessDirectory(disk.subdirectory(name), hardware);
+        return access(disk.subdirectory(name));
+    }
+
+    /** The same process's access to another directory. */
+    ProcessDirectory access(SimulatedDirectory other) {
+        ProcessDirectory child = new ProcessDirectory(other, hardware);
         child.root = root;
         return child;
     }

@@ -21,6 +21,7 @@ import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.StoreId;
 import io.stave.engine.repair.Damage;
+import io.stave.engine.repair.Generation;
 import io.stave.engine.repair.KeyRecord;
 import io.stave.engine.repair.RepairPlan;
 import io.stave.engine.repair.SimulatedRepair;
@@ -141,6 +142,14 @@ final class Repairs {
 
     /** Damages the data or the MANIFEST, repairs the store, and continues with what is left. */
     void damageAndRepair(Dice dice) {
+        if (dice.oneIn(4)) {
+            run.generations.create(dice);
+        }
+        damageAndRepair(dice, !run.generations.isEmpty() && !dice.oneIn(4));
+    }
+
+    void damageAndRepair(Dice dice, boolean mends) {
+        Iterable<Generation> backups = mends ? run.generations.all() : List.of();
         boolean scheduled = dice.oneIn(2);
         byte[] earlierManifest = Disks.read(run.host.copy(), ManifestFile.NAME);
         if (scheduled) {
@@ -178,10 +187,13 @@ final class Repairs {
         if (dice.oneIn(3)) {
             report.namesInjury(report.dryRun(damaged), injury);
         }
-        SimulatedDirectory files = dice.oneIn(3) ? crashWhileRepairing(damaged, quarantine, plans, dice) : damaged;
-        RepairPlan plan = repair(files, quarantine);
+        SimulatedDirectory files =
+                dice.oneIn(3) ? crashWhileRepairing(damaged, quarantine, backups, plans, dice) : damaged;
+        RepairPlan plan = repair(files, quarantine, backups);
         plans.add(plan);
-        report.namesInjury(plans.get(0), injury);
+        if (!mends) {
+            report.namesInjury(plans.get(0), injury);
+        }
         if (dice.oneIn(2)) {
             report.isComplete(original, files, quarantine.afterCrash(CrashState.syncedOnly()));
         }
@@ -189,6 +201,9 @@ final class Repairs {
         try (Stave repaired = Engine.open(run.host.access(files), MANUAL, run.host.settings())) {
             plan.losses().blobs().forEach(put -> repaired.delete(put.key(), put.version(), WriteOptions.defaults()));
             state = compare(repaired, plans, injury);
+        }
+        if (mends) {
+            run.generations.checkMended(state);
         }
         for (Damage damage : plan.losses().keys() > 0 && plans.size() == 1 ? plan.damages() : List.<Damage>of()) {
             if (injury.touches(damage.file())
@@ -299,12 +314,16 @@ final class Repairs {
 
     /** Returns the files that a power cut leaves. The repair has announced its plan before it changes any. */
     private SimulatedDirectory crashWhileRepairing(
-            SimulatedDirectory files, SimulatedDirectory quarantine, List<RepairPlan> announced, Dice dice) {
+            SimulatedDirectory files,
+            SimulatedDirectory quarantine,
+            Iterable<Generation> backups,
+            List<RepairPlan> announced,
+            Dice dice) {
         ProcessDirectory process = run.host.access(files);
         int calls = dice.upTo(150);
         run.log("repair, with a power cut after " + calls + " calls");
         try {
-            SimulatedRepair.run(process, run.host.access(quarantine), plan -> {
+            SimulatedRepair.run(process, run.host.access(quarantine), backups, plan -> {
                 announced.add(plan);
                 process.dieAfter(calls);
             });
@@ -314,10 +333,10 @@ final class Repairs {
         return files.afterCrash(CrashState.random(dice.seed()));
     }
 
-    private RepairPlan repair(SimulatedDirectory files, SimulatedDirectory quarantine) {
+    private RepairPlan repair(SimulatedDirectory files, SimulatedDirectory quarantine, Iterable<Generation> backups) {
         ProcessDirectory process = run.host.access(files);
         try {
-            RepairPlan plan = SimulatedRepair.run(process, run.host.access(quarantine));
+            RepairPlan plan = SimulatedRepair.run(process, run.host.access(quarantine), backups, announced -> {});
             run.ledger.make(Check.LEAKS, () -> assertEquals(List.of(), process.held(), "after a repair"));
             run.log("repair: "
                     + plan.damages().stream()
@@ -327,7 +346,11 @@ final class Repairs {
                             ? ""
                             : ", rebuilt: " + plan.rebuild().leftovers()
                                     + plan.rebuild().warnings()));
+            plan.copies().forEach(copy -> run.log(copy.file() + " is from " + copy.generation()));
             run.reach(Milestone.REPAIRED);
+            run.reachIf(!plan.copies().isEmpty(), Milestone.FILE_FROM_BACKUP);
+            run.reachIf(
+                    plan.damages().stream().anyMatch(damage -> damage.backup() != null), Milestone.RECORD_FROM_BACKUP);
             run.reachIf(plan.rebuild() != null, Milestone.MANIFEST_REBUILT);
             run.reachIf(plan.losses().keys() > 0, Milestone.REPAIR_LOST_KEYS);
             return plan;

@@ -48,6 +48,7 @@ final class Simulation {
     final ReaderProcess reader = new ReaderProcess(this);
     final Followers followers = new Followers(this);
     final Backups backups = new Backups(this);
+    final Generations generations = new Generations(this);
     final Repairs repairs = new Repairs(this);
     final Reports reports = new Reports(this);
     final Promises promises = new Promises(this);

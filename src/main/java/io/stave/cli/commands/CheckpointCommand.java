@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
         header = "Back up a store to another directory.",
         description = {
             "",
-            "Hard-links files where the file system allows it; otherwise copies them and verifies the copies. Linked files are shared with the store, so chown and chmod affect both. If the directory holds an earlier checkpoint of the store, only new files are added. Takes the store's lock, and exits with 4 if another process has the store open for writing. That process can call Stave.checkpoint itself, which pauses writes for one fsync. If STORE is itself a checkpoint, it is only read, and stays one.",
+            "Hard-links files where the file system allows it; otherwise copies them and verifies the copies. Linked files are shared with the store, so chown and chmod affect both. If the directory holds an earlier checkpoint of the store, only new files are added. Takes the store's lock, and exits with 4 if another process has the store open for writing. That process can call Stave.checkpoint itself, and 'stave backup create' works next to it. If STORE is itself a checkpoint, it is only read, and stays one.",
             ""
         },
         footer = {"", "Example:", "  stave checkpoint my-store /backup/my-store"})

@@ -17,17 +17,17 @@ public record ReportedKey(String key, long version, String file, long offset) {
     }
 
     static void show(List<ReportedKey> keys, ReportPrinter printer, ByteEncoding encoding) {
-        for (ReportedKey put : keys.subList(0, Math.min(RepairCommand.MAX_KEYS_SHOWN, keys.size()))) {
+        for (ReportedKey put : keys.subList(0, Math.min(RepairPrinter.MAX_KEYS_SHOWN, keys.size()))) {
             printer.line(
                     "key",
                     KeySpaces.readable(put.key, encoding)
                             + printer.style()
                                     .dim("  " + put.file + (put.offset == 0 ? "" : " at offset " + put.offset)));
         }
-        if (keys.size() > RepairCommand.MAX_KEYS_SHOWN) {
+        if (keys.size() > RepairPrinter.MAX_KEYS_SHOWN) {
             printer.line(
                     "",
-                    "and " + Units.count(keys.size() - RepairCommand.MAX_KEYS_SHOWN) + " more: --json lists them all");
+                    "and " + Units.count(keys.size() - RepairPrinter.MAX_KEYS_SHOWN) + " more: --json lists them all");
         }
     }
 }

@@ -2,10 +2,15 @@ package io.stave.cli.commands;
 
 import io.stave.CheckpointReport;
 import io.stave.Stave;
+import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.ReportingCommand;
 import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Terminal;
+import io.stave.engine.repair.CheckpointGenerations;
+import io.stave.engine.repair.Generation;
+import io.stave.engine.repair.SalvagedRestore;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -13,6 +18,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.IModelTransformer;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code stave restore}: creates a store from a checkpoint. */
@@ -22,18 +28,24 @@ import picocli.CommandLine.Parameters;
         description = {
             "",
             "Verifies every record of the checkpoint, copies it, and verifies the copy. If the checkpoint"
-                    + " is damaged, writes nothing and exits with 3.",
+                    + " is damaged, writes nothing and exits with 3. 'stave backup restore' restores a backup.",
             ""
         },
         modelTransformer = RestoreCommand.CheckpointParameter.class,
         footer = {"", "Example:", "  stave restore /backup/my-store restored"})
-public final class RestoreCommand extends ReportingCommand<CheckpointReport> {
+public final class RestoreCommand extends ReportingCommand<Record> {
 
     @Parameters(
             index = "1",
             paramLabel = "DIRECTORY",
             description = "The destination. Created if it does not exist; must not already contain a store.")
     private @Nullable Path directory;
+
+    @Option(
+            names = "--salvage",
+            description = "Restore the intact records of a damaged checkpoint, and list the losses. Exits with 3 if"
+                    + " there are any.")
+    private boolean salvage;
 
     /** Replaces the inherited description of STORE, which here is the source. */
     public static final class CheckpointParameter implements IModelTransformer {
@@ -52,18 +64,30 @@ public final class RestoreCommand extends ReportingCommand<CheckpointReport> {
     }
 
     @Override
-    protected CheckpointReport find(ProgressReporter progress) {
+    protected Record find(ProgressReporter progress) throws IOException {
         Path checkpoint = store();
+        Path target = Objects.requireNonNull(directory, "set by picocli");
         progress.begin("verifying " + checkpoint + " and copying it");
         try {
-            return Stave.restore(checkpoint, Objects.requireNonNull(directory, "set by picocli"));
+            return salvage ? salvage(checkpoint, target, progress) : Stave.restore(checkpoint, target);
         } catch (IllegalArgumentException e) {
             throw usage(String.valueOf(e.getMessage()));
         }
     }
 
+    private static RepairFindings salvage(Path checkpoint, Path target, ProgressReporter progress) throws IOException {
+        try (CheckpointGenerations generations = CheckpointGenerations.open(checkpoint)) {
+            Generation source = generations.iterator().next();
+            return RepairedStore.salvaged(target, SalvagedRestore.into(target, source, generations, progress::at));
+        }
+    }
+
     @Override
-    protected void show(CheckpointReport report, ReportPrinter printer) {
-        CheckpointCommand.printReport(report, printer);
+    protected void show(Record report, ReportPrinter printer) {
+        if (report instanceof RepairFindings findings) {
+            new RepairPrinter(printer, ByteEncoding.AUTO).showSalvage(findings);
+        } else {
+            CheckpointCommand.printReport((CheckpointReport) report, printer);
+        }
     }
 }

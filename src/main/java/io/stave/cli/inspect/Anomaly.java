@@ -152,6 +152,13 @@ public record Anomaly(
                 : "run 'stave repair " + UserPath.asArgument(store.path(), "STORE") + "'";
     }
 
+    /** Copying a file by hand may bring that of another fork. */
+    private static String mend(StoreDirectory store) {
+        return StorePaths.isCheckpoint(store.path())
+                ? "run 'stave restore --salvage' on this checkpoint"
+                : runRepair(store) + ", with --from=BACKUPS if you have any";
+    }
+
     /** A segment without a hint. */
     static Anomaly noHint(SegmentFiles files, ListedSegment segment) {
         boolean sealed = segment.isSealed();
@@ -195,15 +202,14 @@ public record Anomaly(
                         + " segment until each such key has been put again or deleted"
                 : OPEN_FAILS;
         String advice = (hintGood ? "put the affected keys again or delete them, and merge. Otherwise " : "")
-                + "restore the file from a backup, or " + runRepair(store)
-                + ", which keeps all intact records and lists what is lost; also check the disk";
+                + mend(store)
+                + ". It keeps all intact records and lists what is lost; also check the disk";
         return lost(damage, recovery, advice);
     }
 
-    /** Damage in a segment that is not sealed. A file of that name in a checkpoint is from another fork. */
+    /** Damage in a segment that is not sealed. */
     static Anomaly inLog(StoreDirectory store, CorruptionException damage) {
-        String advice = runRepair(store) + ", which keeps all intact records and lists what is lost; no backup has this"
-                + " segment, since it is not sealed; also check the disk";
+        String advice = mend(store) + ". It keeps all intact records and lists what is lost; also check the disk";
         return lost(damage, OPEN_FAILS, advice);
     }
 
@@ -230,8 +236,8 @@ public record Anomaly(
                 ? "every compressed value of this segment is lost; its uncompressed values and other segments are not affected"
                 : "this loses no value: reads use the intact copy";
         String advice = copies.isLost()
-                ? "restore the file from a backup, or " + runRepair(store)
-                        + ", which drops those values; with --dry-run it only lists their keys; also check the disk"
+                ? mend(store)
+                        + ". It drops the values that no backup has; with --dry-run it only lists their keys; also check the disk"
                 : runRepair(store) + ", which restores the damaged copy; also check the disk";
         if (inStore) {
             recovery += hintGood
@@ -303,7 +309,7 @@ public record Anomaly(
         String recovery = "none: opening the store does not read blobs; reading the key "
                 + KeySpaces.readable(key, ByteEncoding.AUTO) + " fails";
         String advice =
-                "restore the file from a backup while the store is closed, or put the value again; also check the disk";
+                "put the value again, or close the store and run 'stave repair --from=BACKUPS'; also check the disk";
         return lost(damage, recovery, advice);
     }
 

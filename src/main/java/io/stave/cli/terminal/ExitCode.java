@@ -1,5 +1,6 @@
 package io.stave.cli.terminal;
 
+import io.stave.BackupException;
 import io.stave.CorruptionException;
 import io.stave.StoreLockedException;
 
@@ -28,7 +29,8 @@ public final class ExitCode {
 
     /** Maps an exception to an exit code. */
     public static int of(Throwable failure) {
-        if (failure instanceof CorruptionException) {
+        if (failure instanceof CorruptionException
+                || (failure instanceof BackupException backup && backup.reason() == BackupException.Reason.DAMAGED)) {
             return CORRUPTION;
         }
         return failure instanceof StoreLockedException ? LOCKED : FAILED;

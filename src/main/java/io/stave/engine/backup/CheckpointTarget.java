@@ -14,7 +14,6 @@ import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.ForceFailedException;
 import io.stave.engine.io.StoreDirectory;
-import io.stave.engine.io.StoreId;
 import io.stave.engine.segments.CheckpointMarkers;
 import io.stave.engine.segments.SegmentVerifier;
 import io.stave.engine.segments.StoreFiles;
@@ -30,7 +29,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -183,13 +181,10 @@ final class CheckpointTarget implements Closeable {
             FileCopier copier,
             long started)
             throws IOException {
-
         // A rebuilt MANIFEST has a new secret, and a history that matches no earlier one.
         boolean rebuilt = previous != null && !previous.secret().equals(source.secret());
-
         if (previous != null) {
             checkNotDiverged(previous, source, segments, rebuilt);
-
             CheckpointMarkers.advance(directory, previous); // an interrupted update may have installed it
         }
         deleteAllBut(previous == null ? List.of() : previous.segments());
@@ -226,8 +221,12 @@ final class CheckpointTarget implements Closeable {
                 }
             }
             directory.forceNames();
-            Manifest next = next(source, segments);
-            installed = copier.hasImage() || !becomesStore ? withHistory(next, source, version) : next;
+            installed = CheckpointManifest.withoutHistory(source, segments, previous);
+            if (!becomesStore) {
+                installed = CheckpointManifest.withHistory(installed, source, version);
+            } else if (copier.hasImage()) {
+                installed = CheckpointManifest.withHistoryOfWholeStore(installed, source, version);
+            }
             ManifestFile.install(directory, installed);
         } catch (ForceFailedException e) {
             // Either MANIFEST may be installed, so keep the files of both.
@@ -335,38 +334,6 @@ final class CheckpointTarget implements Closeable {
             return false;
         }
         return true;
-    }
-
-    /**
-     * The first origin is the source store. The previous checkpoint's origins are kept, because a crash may leave its
-     * files here.
-     */
-    private Manifest next(Manifest source, List<ListedSegment> segments) {
-        Stream<StoreId> before = previous == null ? Stream.of() : previous.origins().stream();
-        Stream<StoreId> writers = Stream.concat(before, segments.stream().map(ListedSegment::storeId));
-        return new Manifest(
-                        previous == null ? StoreId.random() : previous.storeId(),
-                        source.secret(),
-                        previous == null ? 1 : previous.generation() + 1,
-                        source.sequenceCeiling(),
-                        source.segmentIdCeiling(),
-                        Stream.concat(Stream.of(source.storeId()), writers)
-                                .distinct()
-                                .toList(),
-                        segments)
-                .withDrops(source.drops())
-                .withLosses(source.losses());
-    }
-
-    /** Adds the source's history, by which an open recognizes its keydir image (I17), and an update a rollback. */
-    private Manifest withHistory(Manifest next, Manifest source, long version) {
-        // A restore copies a whole store, whose newest record a merge may have dropped.
-        long last = becomesStore ? Math.max(version, source.history().last()) : version;
-        if (becomesStore && source.mayHaveBeenRepairedAfter(last)) {
-            return next; // a fork would hide that, and only an open of the source deletes its tables
-        }
-        long ceiling = Math.max(next.sequenceCeiling(), last + 1); // an empty fork epoch would be discarded
-        return next.withSequenceCeiling(ceiling).withHistory(source.history().fork(last, next.storeId(), ceiling));
     }
 
     /** Deletes all store files except those of these segments. */

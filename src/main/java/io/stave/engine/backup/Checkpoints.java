@@ -72,7 +72,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Damage in dead records blocks no checkpoint (I23). What is known is mended before the first step. What the second
  * step finds is mended too, and the checkpoint then starts again, unless its caller relies on the first point in time.
  */
-public final class Checkpoints {
+public final class Checkpoints implements CheckpointView.Source {
 
     /** Each holds a thread, and the segments that merges have replaced since its point. */
     private static final int MAX_UNFINISHED = 16;
@@ -134,13 +134,18 @@ public final class Checkpoints {
             try (files) {
                 image.release();
             } finally {
-                lock.lock();
-                try {
-                    unfinished.remove(this);
-                    lock.signalAll();
-                } finally {
-                    lock.unlock();
-                }
+                dequeue();
+            }
+        }
+
+        /** Lets later checkpoints and the store's close proceed. */
+        void dequeue() {
+            lock.lock();
+            try {
+                unfinished.remove(this);
+                lock.signalAll();
+            } finally {
+                lock.unlock();
             }
         }
     }
@@ -302,6 +307,51 @@ public final class Checkpoints {
         });
     }
 
+    @Override
+    public Path path() {
+        return directory.path();
+    }
+
+    @Override
+    public void recheck(String file) {
+        ensureOpen();
+        Verdict unused = damage.recheck(file);
+    }
+
+    /** Fixes a point in time and pins its files, which the caller reads in place. It holds up nothing else. */
+    @Override
+    public CheckpointView open() throws IOException {
+        ensureOpen();
+        load.await();
+        Point point = fixPoint();
+        try {
+            awaitSeals();
+            Manifest source = manifestEditor.manifest().withDrops(point.drops);
+            List<ListedSegment> segments = listed(point.files);
+            // Without a record that the open could not read, the store may not know all its blobs (I20).
+            List<BlobReference> blobs = inventory.allKnown() ? blobs(point) : null;
+            CheckpointView view = new CheckpointView(
+                    new PinnedStore(directory, point.files, source, segments, blobs, clock::now, this::ensureOpen),
+                    source,
+                    segments,
+                    point.files.version());
+            point.image.release();
+            point.dequeue();
+            return view;
+        } catch (IOException | RuntimeException | Error e) {
+            point.close();
+            throw e;
+        }
+    }
+
+    private void awaitSeals() {
+        StaveException unsealed = sealer.await();
+        errorHandler.check();
+        if (unsealed != null) {
+            throw unsealed;
+        }
+    }
+
     private Point fixPoint() {
         long started = Platform.nanoTime();
         StackGuard.ensureRoom();
@@ -373,11 +423,7 @@ public final class Checkpoints {
     private CheckpointReport write(Point point, StoreDirectory target, Rules rules) {
         try (CheckpointTarget into = CheckpointTarget.open(target, manifestEditor.manifest())) {
             into.checkNotNewerThan(point.files.version());
-            StaveException unsealed = sealer.await();
-            errorHandler.check();
-            if (unsealed != null) {
-                throw unsealed;
-            }
+            awaitSeals();
             // A file that is known to be damaged would make the whole checkpoint unrestorable (I20).
             Set<String> damaged = into.isUpdate() ? Set.copyOf(knownDamage.files()) : Set.of();
             FileCopier copier =

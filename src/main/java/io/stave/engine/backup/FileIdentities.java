@@ -50,13 +50,11 @@ final class FileIdentities {
     /** The checksum of a hint's filter, and some of its bits. */
     private static final int FILTER_TAIL = 64;
 
-    private final StoreDirectory directory;
     private final MessageDigest digest;
     private final ByteBuffer piece = ByteBuffer.allocate(PIECE).order(ByteOrder.LITTLE_ENDIAN);
-    private final List<CheckpointFile> files = new ArrayList<>();
 
-    private FileIdentities(StoreDirectory directory) {
-        this.directory = directory;
+    /** Not thread-safe. */
+    FileIdentities() {
         try {
             this.digest = MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
@@ -65,35 +63,36 @@ final class FileIdentities {
     }
 
     static List<CheckpointFile> list(StoreDirectory directory, CheckpointContent content) throws IOException {
-        FileIdentities identities = new FileIdentities(directory);
+        FileIdentities identities = new FileIdentities();
+        List<CheckpointFile> files = new ArrayList<>();
         Set<String> present = Set.copyOf(directory.list());
         for (ListedSegment segment : content.segments()) {
-            CheckpointFile added = identities.addSegment(segment);
+            CheckpointFile added = identities.segment(directory, segment);
+            files.add(added);
             if (present.contains(HintFile.name(segment.id()))) {
-                identities.addHint(HintFile.name(segment.id()), added);
+                files.add(identities.hint(directory, HintFile.name(segment.id()), added));
             }
         }
         for (BlobReference blob : content.blobs()) {
-            identities.addBlob(blob);
+            files.add(identities.blob(directory, blob));
         }
         for (String table : KeydirImage.files(directory)) {
-            identities.addTable(table);
+            files.add(identities.table(directory, table));
         }
-        identities.addManifest();
-        return identities.files;
+        files.add(identities.manifest(directory));
+        return files;
     }
 
-    private CheckpointFile addSegment(ListedSegment segment) throws IOException {
-        try (ReadableFile file = directory.open(SegmentNames.segment(segment.id()))) {
+    CheckpointFile segment(StoreDirectory directory, ListedSegment segment) throws IOException {
+        try (ReadableFile file = open(directory, SegmentNames.segment(segment.id()))) {
             update(file, 0, FileHeader.LENGTH);
             update(segment.digest(), segment.length());
-            add(file.name(), file.length());
-            return files.get(files.size() - 1);
+            return identify(file);
         }
     }
 
-    private void addHint(String name, CheckpointFile segment) throws IOException {
-        try (ReadableFile file = directory.open(name)) {
+    CheckpointFile hint(StoreDirectory directory, String name, CheckpointFile segment) throws IOException {
+        try (ReadableFile file = open(directory, name)) {
             long length = file.length();
             digest.update(segment.identity().getBytes(StandardCharsets.UTF_8));
             update(file, 0, FileHeader.LENGTH);
@@ -102,27 +101,27 @@ final class FileIdentities {
                 update(file, indexEnd - Long.BYTES, indexEnd);
                 update(file, length - FILTER_TAIL, length);
             }
-            add(name, length);
+            return identify(file);
         }
     }
 
-    private void addBlob(BlobReference blob) throws IOException {
-        try (ReadableFile file = directory.open(blob.file())) {
+    CheckpointFile blob(StoreDirectory directory, BlobReference blob) throws IOException {
+        try (ReadableFile file = open(directory, blob.file())) {
             update(file, 0, FileHeader.LENGTH);
             update(file, FileHeader.LENGTH + blob.length(), blob.fileLength());
-            add(file.name(), file.length());
+            return identify(file);
         }
     }
 
-    private void addTable(String name) throws IOException {
-        try (ReadableFile file = directory.open(name)) {
+    private CheckpointFile table(StoreDirectory directory, String name) throws IOException {
+        try (ReadableFile file = open(directory, name)) {
             long length = file.length();
             update(file, 0, TABLE_BLOCK);
             update(file, length - TABLE_BLOCK, length);
             if (piece.limit() == TABLE_BLOCK && !TableFile.coversEarlierBlocks(piece)) {
                 updateWithBlockChecksums(file, length);
             }
-            add(name, length);
+            return identify(file);
         }
     }
 
@@ -135,11 +134,16 @@ final class FileIdentities {
         }
     }
 
-    private void addManifest() throws IOException {
-        try (ReadableFile file = directory.open(ManifestFile.NAME)) {
+    CheckpointFile manifest(StoreDirectory directory) throws IOException {
+        try (ReadableFile file = open(directory, ManifestFile.NAME)) {
             update(file, 0, file.length());
-            add(file.name(), file.length());
+            return identify(file);
         }
+    }
+
+    private ReadableFile open(StoreDirectory directory, String name) throws IOException {
+        digest.reset(); // the last file may have failed
+        return directory.open(name);
     }
 
     /** Hashes as much of a range as a possibly damaged file has. The last bytes stay in {@link #piece}. */
@@ -159,8 +163,8 @@ final class FileIdentities {
     }
 
     /** The file's length is not hashed, because a copy of a segment or blob omits what follows its content. */
-    private void add(String name, long length) {
-        byte[] hash = digest.digest(name.getBytes(StandardCharsets.UTF_8));
-        files.add(new CheckpointFile(name, length, HexFormat.of().formatHex(hash, 0, IDENTITY_BYTES)));
+    private CheckpointFile identify(ReadableFile file) throws IOException {
+        byte[] hash = digest.digest(file.name().getBytes(StandardCharsets.UTF_8));
+        return new CheckpointFile(file.name(), file.length(), HexFormat.of().formatHex(hash, 0, IDENTITY_BYTES));
     }
 }

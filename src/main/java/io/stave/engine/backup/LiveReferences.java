@@ -4,6 +4,7 @@ import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.Drop;
+import io.stave.engine.format.segment.KeyEntry;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.RecordKind;
@@ -26,7 +27,11 @@ import java.util.Map;
  */
 final class LiveReferences {
 
-    private record Newest(long sequence, long expiry, BlobReference blob) {
+    interface Value {
+        BlobReference read() throws IOException;
+    }
+
+    private record Newest(long sequence, long expiry, Value blob) {
 
         /**
          * Whether the value has expired. If so, the store may have deleted the blob while its record awaits a merge.
@@ -69,14 +74,28 @@ final class LiveReferences {
     /** First pass. */
     void collect(RecordCursor record) {
         if (record.kind() == RecordKind.BLOB) {
-            BlobReference blob = BlobReference.decode(record.value(), "a record", record.offset());
-            Newest found = new Newest(record.sequence(), record.expiry(), blob);
-            byKey.merge(ByteBuffer.wrap(record.key()), found, (a, b) -> a.sequence > b.sequence ? a : b);
+            BlobReference blob = decode(record);
+            collect(record, () -> blob);
         }
     }
 
+    /** The same for an entry of the kind {@code BLOB}, whose value is read only if it is live. */
+    void collect(KeyEntry entry, Value blob) {
+        Newest found = new Newest(entry.sequence(), entry.expiry(), blob);
+        byKey.merge(ByteBuffer.wrap(entry.key()), found, (a, b) -> a.sequence > b.sequence ? a : b);
+    }
+
+    static BlobReference decode(RecordCursor record) {
+        return BlobReference.decode(record.value(), "a record", record.offset());
+    }
+
+    /** Whether a segment can hold a record that supersedes one of the collected ones. */
+    boolean mayBeSupersededBy(ListedSegment segment) {
+        return byKey.values().stream().anyMatch(newest -> newest.sequence < segment.maxSequence());
+    }
+
     /** Second pass. */
-    void removeSuperseded(RecordCursor record) {
+    void removeSuperseded(KeyEntry record) {
         ByteBuffer key = ByteBuffer.wrap(record.key());
         Newest noted = byKey.get(key);
         if (noted != null && record.sequence() > noted.sequence) {
@@ -93,8 +112,9 @@ final class LiveReferences {
         for (Map.Entry<ByteBuffer, Newest> entry : byKey.entrySet()) {
             Newest newest = entry.getValue();
             boolean dropped = drops.hide(KeyBytes.of(entry.getKey()), newest.sequence);
-            if (!(dropped || newest.expired(now)) || directory.exists(newest.blob.file())) {
-                blobs.add(newest.blob);
+            BlobReference blob = newest.blob.read();
+            if (!(dropped || newest.expired(now)) || directory.exists(blob.file())) {
+                blobs.add(blob);
             }
         }
         return blobs;

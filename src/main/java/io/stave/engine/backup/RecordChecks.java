@@ -6,14 +6,18 @@ import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordKind;
+import io.stave.engine.format.segment.RecordSearch;
 import io.stave.engine.format.segment.RecordVisitor;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.format.segment.SegmentWalk;
 import io.stave.engine.io.FileHeader;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.lock.Platform;
 import io.stave.engine.segments.Drops;
+import io.stave.engine.segments.SegmentIdentity;
 import io.stave.engine.segments.SegmentVerifier;
 import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
@@ -81,6 +85,10 @@ public final class RecordChecks {
         }
     }
 
+    public Manifest manifest() {
+        return manifest;
+    }
+
     /** The mark of the last repair that lost records, or 0. */
     public long lastLoss() {
         return manifest.lastLoss();
@@ -114,17 +122,36 @@ public final class RecordChecks {
     private static Check check(ListedSegment segment, @Nullable String expected, RecordVisitor visitor) {
         return new Check(SegmentNames.segment(segment.id()), expected, file -> {
             AtomicBoolean refersToBlobs = new AtomicBoolean();
-            SegmentVerifier.scan(file, segment, record -> {
+            RecordVisitor noting = record -> {
                 if (record.kind() == RecordKind.BLOB) {
                     refersToBlobs.set(true);
                 }
                 visitor.record(record);
-            });
+            };
+            if (segment.damaged()) {
+                visitIntact(file, segment, noting);
+            } else {
+                SegmentVerifier.scan(file, segment, noting);
+            }
             return refersToBlobs.get();
         });
     }
 
-    private static Check check(BlobReference blob) {
+    /** A checkpoint marks a segment as damaged only if its corrupt records are dead. */
+    private static void visitIntact(ReadableFile file, ListedSegment segment, RecordVisitor visitor)
+            throws IOException {
+        SegmentIdentity.header(file, segment);
+        SegmentVerifier.checkLength(file, segment);
+        SegmentWalk walk = new SegmentWalk();
+        walk.open(file, segment.storeId(), segment.id(), SegmentHeader.LENGTH, segment.length());
+        SegmentWalk.DamageHandler skip = damage -> RecordSearch.next(
+                file, segment.storeId(), segment.id(), walk.offset() + 1, segment.length(), Long.MAX_VALUE);
+        for (RecordCursor record = walk.nextIntact(skip); record != null; record = walk.nextIntact(skip)) {
+            visitor.record(record);
+        }
+    }
+
+    static Check check(BlobReference blob) {
         return new Check(blob.file(), blob.toString(), file -> {
             BlobFile.verify(SuppliedFiles.of(file), blob, () -> {});
             return false;

@@ -6,7 +6,6 @@ import io.stave.StoreIOException;
 import io.stave.engine.common.Failures;
 import io.stave.engine.format.blob.BlobFile;
 import io.stave.engine.format.blob.BlobReference;
-import io.stave.engine.format.manifest.History;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
@@ -20,13 +19,12 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Collection;
-import java.util.List;
 
 /** Creates a new store from a checkpoint, verifying all of it before copying anything. */
 public final class Restore {
 
-    private static final String SALVAGE_ADVICE = "Nothing was restored. Use another checkpoint, or copy this directory,"
-            + " run 'stave verify' on the copy, and follow its advice; the copy then is the restored store.";
+    private static final String SALVAGE_ADVICE = "Nothing was restored. Use another checkpoint, or restore the intact"
+            + " records of this one with 'stave restore --salvage'.";
 
     private Restore() {}
 
@@ -58,12 +56,7 @@ public final class Restore {
             long started = Platform.nanoTime();
             Verified verified = verified(source);
             Manifest manifest = verified.manifest;
-            // A merge may have dropped the newest record, which the keydir image still counts.
-            List<History.Epoch> epochs = manifest.history().epochs();
-            boolean forked = manifest.history().endsWithForkOf(manifest.storeId());
-            long version = Math.max(
-                    manifest.lastSealedSequence(),
-                    forked ? epochs.get(epochs.size() - 2).last() : 0);
+            long version = CheckpointManifest.version(manifest);
             try (StoreDirectory target = RealDirectory.create(directory);
                     CheckpointTarget into = CheckpointTarget.open(target, manifest)) {
                 FileCopier copier = new FileCopier(source, target, link, () -> {});
@@ -86,7 +79,7 @@ public final class Restore {
         } catch (NoSuchFileException e) {
             throw new StoreIOException(
                     source.path() + " holds no checkpoint: there is no " + ManifestFile.NAME
-                            + ". If it has segments, copy the directory and run 'stave repair' on the copy",
+                            + ". If it has segments, 'stave restore --salvage' restores them",
                     e);
         }
         for (ListedSegment segment : manifest.segments()) {

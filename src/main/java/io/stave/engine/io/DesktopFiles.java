@@ -23,7 +23,10 @@ public final class DesktopFiles {
 
     /** Whether the last name of a path is that of such a file. */
     public static boolean matches(Path file) {
-        String name = String.valueOf(file.getFileName());
+        return matches(String.valueOf(file.getFileName()));
+    }
+
+    public static boolean matches(String name) {
         return NAMES.contains(name) || name.startsWith(APPLE_DOUBLE);
     }
 }

@@ -415,6 +415,16 @@ public final class RealDirectory implements StoreDirectory {
         return at;
     }
 
+    /** Whether a path, which need not exist, is an existing directory or inside it. False if that cannot be told. */
+    public static boolean contains(Path directory, Path path) {
+        Path existing = nearestExisting(path.toAbsolutePath().normalize());
+        try {
+            return existing != null && existing.toRealPath().startsWith(directory.toRealPath());
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
     /** Returns the usable space on the volume of {@code path}, or 0 if it is unknown. */
     public static long usableBytesAt(Path path) {
         File file = path.toFile();

@@ -2,6 +2,7 @@ package io.stave.engine.repair;
 
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.StoreDirectory;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  *     truncate; null if there is none
  * @param records the hint file's entries within the lost ranges; null if there is no valid hint file
  * @param duplicates the sequences of valid records that are dropped because the store does not need them, or null
+ * @param backup the backup that has this segment, which only supplies records; null for one of the store
  */
 public record Damage(
         ListedSegment segment,
@@ -30,7 +32,20 @@ public record Damage(
         List<Range> lost,
         @Nullable Range cut,
         @Nullable List<LostRecord> records,
-        @Nullable SequenceSet duplicates) {
+        @Nullable SequenceSet duplicates,
+        @Nullable Generation backup) {
+
+    Damage(
+            ListedSegment segment,
+            String file,
+            String reason,
+            long end,
+            long kept,
+            List<Range> lost,
+            @Nullable Range cut,
+            @Nullable List<LostRecord> records) {
+        this(segment, file, reason, end, kept, lost, cut, records, null, null);
+    }
 
     /** The reason given for an intact unsealed segment when another one is damaged. */
     static final String COLLATERAL = "it is intact, but is rewritten along with a damaged segment";
@@ -42,7 +57,17 @@ public record Damage(
 
     static Damage supplier(ListedSegment spare, long records) {
         String file = SegmentNames.segment(spare.id());
-        return new Damage(spare, file, SUPPLIER, Salvage.WHOLE_FILE, records, List.of(), null, List.of(), null);
+        return new Damage(spare, file, SUPPLIER, Salvage.WHOLE_FILE, records, List.of(), null, List.of());
+    }
+
+    static Damage fromBackup(Generation backup, ListedSegment segment, long end, long records) {
+        String file = SegmentNames.segment(segment.id());
+        return new Damage(segment, file, SUPPLIER, end, records, List.of(), null, List.of(), null, backup);
+    }
+
+    /** Reads the records that are intact, including the duplicates. */
+    Salvage salvage(StoreDirectory store, long sequenceCeiling) {
+        return new Salvage(backup == null ? store : backup.files(), sequenceCeiling, segment, end);
     }
 
     boolean isSupplier() {
@@ -64,13 +89,13 @@ public record Damage(
     }
 
     Damage without(SequenceSet copies) {
-        return new Damage(segment, file, reason, end, kept - copies.size(), lost, cut, records, copies);
+        return new Damage(segment, file, reason, end, kept - copies.size(), lost, cut, records, copies, backup);
     }
 
     Damage withRecords(Predicate<LostRecord> stillLost) {
         List<LostRecord> left =
                 records == null ? null : records.stream().filter(stillLost).toList();
-        return new Damage(segment, file, reason, end, kept, lost, cut, left, duplicates);
+        return new Damage(segment, file, reason, end, kept, lost, cut, left, duplicates, backup);
     }
 
     /** The corrupt byte range [{@code from}, {@code to}). */

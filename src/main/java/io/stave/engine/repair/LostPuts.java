@@ -31,8 +31,12 @@ final class LostPuts {
     private final StoreDirectory directory;
     private final Long2ObjectHashMap<Lost> bySequence = new Long2ObjectHashMap<>();
 
+    /** Without a MANIFEST, only a segment's own file shows whether it is compressed. */
+    private final boolean rebuilt;
+
     LostPuts(StoreDirectory directory, RepairPlan plan) {
         this.directory = directory;
+        this.rebuilt = plan.rebuild() != null;
         for (Damage damage : plan.damages()) {
             if (damage.records() != null) {
                 damage.records().stream()
@@ -46,20 +50,31 @@ final class LostPuts {
         return bySequence.containsKey(sequence);
     }
 
+    boolean hasKeyOf(RecordCursor candidate) {
+        return Arrays.equals(
+                Objects.requireNonNull(bySequence.get(candidate.sequence()))
+                        .record
+                        .key(),
+                candidate.key());
+    }
+
     /** Compares a put with the lost one of its sequence. */
     Match compare(RecordCursor candidate) throws IOException {
         Lost lost = Objects.requireNonNull(bySequence.get(candidate.sequence()));
-        if (!Arrays.equals(lost.record.key(), candidate.key())) {
+        if (!hasKeyOf(candidate)) {
             return Match.OTHER;
         }
-        if (candidate.compressed() || lost.segment.compression().isCompressed()) {
+        String name = SegmentNames.segment(lost.segment.id());
+        if (candidate.compressed()
+                || lost.segment.compression().isCompressed()
+                || (rebuilt && !directory.exists(name))) {
             return Match.POSSIBLE; // a merge may have encoded the value differently
         }
         if (lost.record.length() != candidate.length()) {
             return Match.OTHER;
         }
         ByteBuffer remains = ByteBuffer.allocate(candidate.length()).order(ByteOrder.LITTLE_ENDIAN);
-        try (ReadableFile file = directory.open(SegmentNames.segment(lost.segment.id()))) {
+        try (ReadableFile file = directory.open(name)) {
             file.read(remains, lost.record.offset());
         } catch (NoSuchFileException e) {
             return Match.POSSIBLE;

@@ -36,6 +36,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -45,9 +46,10 @@ import org.jspecify.annotations.Nullable;
  * that ever drops acknowledged writes, and it runs only on request. The steps are:
  *
  * <ol>
- *   <li>Keep every file that will be replaced, and any unreferenced blobs, in {@code quarantine/}.
- *   <li>Write the valid records of damaged segments, and those that {@link SpareSegments} supply, to new segments, and
- *       sync them.
+ *   <li>Keep every file that will be replaced, and any unreferenced blobs, in {@code quarantine/}. Replace those of
+ *       which a backup has an intact {@link Copy}.
+ *   <li>Write the valid records of damaged segments, and those that {@link SpareSegments} and {@link BackupRecords}
+ *       supply, to new segments, and sync them.
  *   <li>If the MANIFEST is rebuilt, durably delete all hints, whose filters depend on the old secret.
  *   <li>Install a MANIFEST that lists the new segments instead.
  *   <li>Delete the replaced files, and write the missing hints.
@@ -88,9 +90,38 @@ public final class Repair {
      * @throws io.stave.CorruptionException if a segment was renamed or comes from another store
      */
     public static RepairPlan plan(Path store) throws IOException {
+        return plan(store, List.of());
+    }
+
+    /** The same with backups, which are searched in order for what the store has lost. */
+    public static RepairPlan plan(Path store, Iterable<Generation> backups) throws IOException {
         try (StoreDirectory directory = ReadOnlyDirectory.open(store)) {
-            return plan(directory);
+            return Mending.plan(directory, Repair::plan, backups);
         }
+    }
+
+    /** Returns those of the named segments whose corrupt records are all dead. Reads every record. */
+    public static Set<String> withOnlyDeadDamage(StoreDirectory directory, Set<String> names) throws IOException {
+        Manifest manifest = ManifestFile.read(directory);
+        List<Damage> damages = new ArrayList<>();
+        for (ListedSegment segment : manifest.segments()) {
+            if (names.contains(SegmentNames.segment(segment.id()))) {
+                damages.add(
+                        RepairInspection.salvage(directory, manifest.sequenceCeiling(), segment, segment.length(), ""));
+            }
+        }
+        Set<String> dead = new TreeSet<>();
+        for (Damage damage : damages) {
+            // A damaged copy of a dictionary loses no bytes. Any other damage without a place is a foreign file.
+            if (damage.records() != null
+                    && (!damage.lost().isEmpty()
+                            || damage.segment().compression().isCompressed())) {
+                dead.add(damage.file());
+            }
+        }
+        Losses.livePuts(directory, new RepairPlan(manifest, damages, List.of(), List.of()))
+                .forEach(put -> dead.remove(put.file()));
+        return dead;
     }
 
     static RepairPlan plan(StoreDirectory directory) throws IOException {
@@ -116,15 +147,22 @@ public final class Repair {
      * @throws io.stave.StoreLockedException if the store is open for writing
      * @throws io.stave.CorruptionException if a segment was renamed or comes from another store
      */
-    @SuppressWarnings("try") // the resource is only held or closed early
     public static RepairPlan run(Path store, Consumer<RepairPlan> announce) throws IOException {
+        return run(store, List.of(), plan -> {
+            announce.accept(plan);
+            return true;
+        });
+    }
+
+    /** The same with backups, which are searched in order. Nothing is changed unless {@code approve} returns true. */
+    @SuppressWarnings("try") // the resource is only held or closed early
+    public static RepairPlan run(Path store, Iterable<Generation> backups, Predicate<RepairPlan> approve)
+            throws IOException {
         try (StoreDirectory directory = RealDirectory.open(store);
                 StoreLock lock = StoreLock.acquire(directory)) {
-            RepairPlan plan = RepairInspection.plan(directory);
-            announce.accept(plan);
-            try (StoreDirectory quarantine =
-                    plan.changesSegments() ? RealDirectory.create(store.resolve(QUARANTINE)) : null) {
-                execute(directory, quarantine, plan);
+            RepairPlan plan = Mending.plan(directory, RepairInspection::plan, backups);
+            if (approve.test(plan)) {
+                execute(directory, plan);
             }
             return plan;
         } catch (NoSpaceException e) {
@@ -135,9 +173,36 @@ public final class Repair {
         }
     }
 
-    /** {@code quarantine} is needed only if the plan changes segments. */
+    static void execute(StoreDirectory directory, RepairPlan plan) throws IOException {
+        boolean keepsFiles =
+                plan.changesSegments() || !replacedFiles(directory, plan).isEmpty();
+        try (StoreDirectory quarantine = keepsFiles ? directory.subdirectory(QUARANTINE) : null) {
+            execute(directory, quarantine, plan);
+        }
+    }
+
+    /** The files that copies replace, and the damaged blobs, which go with their keys. */
+    private static List<String> replacedFiles(StoreDirectory directory, RepairPlan plan) throws IOException {
+        Set<String> names = new TreeSet<>();
+        plan.copies().forEach(copy -> names.add(copy.file()));
+        plan.losses().blobs().forEach(put -> names.add(put.file()));
+        if (!names.isEmpty()) {
+            names.retainAll(Set.copyOf(directory.list()));
+        }
+        return List.copyOf(names);
+    }
+
+    /** {@code quarantine} is needed only if the plan replaces files. */
     static void execute(StoreDirectory directory, @Nullable StoreDirectory quarantine, RepairPlan plan)
             throws IOException {
+        List<String> replaced = replacedFiles(directory, plan);
+        if (!replaced.isEmpty()) {
+            new Quarantine(directory, Objects.requireNonNull(quarantine)).keep(replaced);
+        }
+        for (Copy copy : plan.copies()) {
+            copy.install(directory);
+            directory.forceNames();
+        }
         if (plan.changesSegments()) {
             replaceSegments(directory, Objects.requireNonNull(quarantine), plan);
         } else if (plan.mayLoseRecords()) {
@@ -145,6 +210,8 @@ public final class Repair {
             ManifestFile.install(
                     directory,
                     plan.manifest().withSegmentIdCeiling(losses.mark()).withLosses(losses));
+        } else if (!directory.exists(ManifestFile.NAME)) {
+            ManifestFile.install(directory, plan.manifest()); // a salvaged restore that has lost nothing
         }
         for (String table : plan.tables()) {
             directory.delete(table);
@@ -185,7 +252,7 @@ public final class Repair {
 
     private Set<String> filesToKeep(Set<String> leaving) {
         Set<String> names = new TreeSet<>(leaving);
-        plan.damages()
+        plan.ownDamages()
                 .forEach(damage -> names.add(HintFile.name(damage.segment().id())));
         plan.undecided().forEach(key -> names.add(key.file()));
 
@@ -201,9 +268,9 @@ public final class Repair {
         }
         Manifest reserved = reserve();
         List<ListedSegment> segments = new ArrayList<>(reserved.segments());
+        plan.ownDamages().forEach(damage -> segments.remove(damage.segment()));
         for (Damage damage : plan.damages()) {
             ListedSegment repaired = rewrite(damage, ++lastId);
-            segments.remove(damage.segment());
             if (repaired != null) {
                 segments.add(repaired);
             }
@@ -211,7 +278,7 @@ public final class Repair {
         if (!plan.undecided().isEmpty()) {
             segments.add(deleteUndecidedKeys(++lastId));
         }
-        List<Drop> unfinished = reserved.drops() == null ? null : rehome(segments);
+        List<Drop> unfinished = reserved.drops() == null && drops.isEmpty() ? null : rehome(segments);
         directory.forceNames();
         if (plan.rebuild() != null) {
             prepareForNewManifest();
@@ -224,7 +291,7 @@ public final class Repair {
         for (String name : leaving) {
             directory.delete(name);
         }
-        for (Damage damage : plan.damages()) {
+        for (Damage damage : plan.ownDamages()) {
             directory.delete(HintFile.name(damage.segment().id()));
         }
         directory.forceNames();
@@ -247,7 +314,8 @@ public final class Repair {
             // The feed restarts at the ceiling, which a follower of the last write must not have reached (I14).
             reserved = reserved.withSequenceCeiling(reserved.sequenceCeiling() + 1);
         }
-        if (plan.rebuild() == null) {
+        // A salvaged restore must get no MANIFEST before it is complete.
+        if (plan.rebuild() == null && directory.exists(ManifestFile.NAME)) {
             ManifestFile.install(directory, reserved);
         }
         return reserved;
@@ -311,7 +379,7 @@ public final class Repair {
             return null;
         }
         StoreId storeId = plan.manifest().storeId();
-        Salvage salvage = new Salvage(directory, plan.manifest().sequenceCeiling(), damage.segment(), damage.end());
+        Salvage salvage = damage.salvage(directory, plan.manifest().sequenceCeiling());
         Dictionary dictionary = damage.kept() > 0 ? salvage.dictionary() : null;
         try (SegmentWriter repaired = SegmentWriter.create(
                 directory, storeId, id, directory.newNonce(), damage.end(), dictionary, WritableFile::write)) {

@@ -35,8 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RepairInspection {
 
-    static final String ADVICE =
-            "Restore the file from a backup, or run 'stave repair --dry-run'. Also check the disk.";
+    static final String ADVICE = "Run 'stave repair --dry-run', with --from if you have backups. Also check the disk.";
 
     private final StoreDirectory directory;
     private final Manifest manifest;
@@ -78,6 +77,11 @@ final class RepairInspection {
         if (mismatch != null && ManifestFile.isCurrent(directory, manifest)) {
             return RebuildInspection.plan(directory, mismatch);
         }
+        return plan(directory, manifest);
+    }
+
+    /** Builds a plan for a MANIFEST that is known to describe the files, and need not be installed. */
+    static RepairPlan plan(StoreDirectory directory, Manifest manifest) throws IOException {
         RepairInspection inspection = new RepairInspection(directory, manifest);
         inspection.inspect();
         List<String> tables =
@@ -246,8 +250,7 @@ final class RepairInspection {
                 salvage.kept(),
                 lost,
                 salvage.tail(),
-                lostRecords(directory, segment, lost),
-                null);
+                lostRecords(directory, segment, lost));
     }
 
     /** Excludes a copy of the dictionary from the lost ranges, since the repair restores it. */
@@ -270,8 +273,7 @@ final class RepairInspection {
                 0,
                 end <= SegmentHeader.LENGTH ? List.of() : List.of(new Damage.Range(SegmentHeader.LENGTH, end)),
                 null,
-                lostRecords(directory, segment, List.of(new Damage.Range(0, Long.MAX_VALUE))),
-                null);
+                lostRecords(directory, segment, List.of(new Damage.Range(0, Long.MAX_VALUE))));
     }
 
     /** Returns the hint file's entries within the lost ranges, or null if there is no valid hint file. */

@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param unconfirmed the values that are kept, although a delete that no file has may have followed them
  * @param losses the keys whose values are gone. The caller deletes those with a missing blob once the store opens
  * @param mayHaveHeldDrops the segments whose lost bytes may have held a drop, so that its keys may be back
+ * @param copies the files that are taken from backups first. The rest of the plan assumes that they are in place
  */
 public record RepairPlan(
         Manifest manifest,
@@ -43,7 +44,8 @@ public record RepairPlan(
         @Nullable Rebuild rebuild,
         List<KeyRecord> unconfirmed,
         Losses losses,
-        List<String> mayHaveHeldDrops) {
+        List<String> mayHaveHeldDrops,
+        List<Copy> copies) {
 
     RepairPlan(Manifest manifest, List<Damage> damages, List<ListedSegment> hints, List<String> tables) {
         this(
@@ -55,6 +57,7 @@ public record RepairPlan(
                 null,
                 List.of(),
                 Losses.NONE,
+                List.of(),
                 List.of());
     }
 
@@ -63,6 +66,7 @@ public record RepairPlan(
         return !changesSegments()
                 && hints.isEmpty()
                 && tables.isEmpty()
+                && copies.isEmpty()
                 && losses.blobs().isEmpty();
     }
 
@@ -73,24 +77,54 @@ public record RepairPlan(
 
     RepairPlan withDamages(List<Damage> all) {
         return new RepairPlan(
-                manifest, List.copyOf(all), hints, tables, drops, rebuild, unconfirmed, losses, mayHaveHeldDrops);
+                manifest,
+                List.copyOf(all),
+                hints,
+                tables,
+                drops,
+                rebuild,
+                unconfirmed,
+                losses,
+                mayHaveHeldDrops,
+                copies);
     }
 
     RepairPlan with(@Nullable Rebuild newManifest, List<KeyRecord> values) {
-        return new RepairPlan(manifest, damages, hints, tables, drops, newManifest, values, losses, mayHaveHeldDrops);
+        return new RepairPlan(
+                manifest, damages, hints, tables, drops, newManifest, values, losses, mayHaveHeldDrops, copies);
     }
 
     RepairPlan with(Losses found) {
-        return new RepairPlan(manifest, damages, hints, tables, drops, rebuild, unconfirmed, found, mayHaveHeldDrops);
+        return new RepairPlan(
+                manifest, damages, hints, tables, drops, rebuild, unconfirmed, found, mayHaveHeldDrops, copies);
     }
 
     RepairPlan with(Drops readable) {
         return new RepairPlan(
-                manifest, damages, hints, tables, readable, rebuild, unconfirmed, losses, mayHaveHeldDrops);
+                manifest, damages, hints, tables, readable, rebuild, unconfirmed, losses, mayHaveHeldDrops, copies);
     }
 
     RepairPlan withLostDrops(List<String> segments) {
-        return new RepairPlan(manifest, damages, hints, tables, drops, rebuild, unconfirmed, losses, segments);
+        return new RepairPlan(manifest, damages, hints, tables, drops, rebuild, unconfirmed, losses, segments, copies);
+    }
+
+    RepairPlan withCopies(List<Copy> found) {
+        return new RepairPlan(
+                manifest, damages, hints, tables, drops, rebuild, unconfirmed, losses, mayHaveHeldDrops, found);
+    }
+
+    /** The damages of the store's own files. */
+    List<Damage> ownDamages() {
+        return damages.stream().filter(damage -> damage.backup() == null).toList();
+    }
+
+    /** Whether keys are known to be lost or in doubt, or may be. Unlike {@link #mayLoseRecords}, it needs a sign. */
+    public boolean hasLosses() {
+        return losses.keys() > 0
+                || hasUnnamedLoss()
+                || !mayHaveHeldDrops.isEmpty()
+                || !unconfirmed.isEmpty()
+                || (rebuild != null && rebuild.missingSegments() > 0);
     }
 
     /** Whether records may be lost that no hint names, and that therefore get no tombstone in their place. */
@@ -120,11 +154,11 @@ public record RepairPlan(
             throws IOException {
         Set<ListedSegment> intact = new LinkedHashSet<>(manifest.segments());
         intact.removeAll(skipped);
+        ownDamages().forEach(damage -> intact.remove(damage.segment()));
         for (Damage damage : damages) {
-            intact.remove(damage.segment());
             if (damage.kept() > 0) {
                 RecordVisitor visitor = visitors.apply(damage.file());
-                new Salvage(directory, manifest.sequenceCeiling(), damage.segment(), damage.end()).walk(record -> {
+                damage.salvage(directory, manifest.sequenceCeiling()).walk(record -> {
                     if (!damage.isDuplicate(record.sequence())) {
                         visitor.record(record);
                     }
@@ -171,7 +205,7 @@ public record RepairPlan(
     List<String> replaced() {
         Stream<String> leftovers =
                 rebuild == null ? Stream.of() : rebuild.leftovers().stream().map(Rebuild.Leftover::file);
-        return Stream.concat(damages.stream().map(Damage::file), leftovers).toList();
+        return Stream.concat(ownDamages().stream().map(Damage::file), leftovers).toList();
     }
 
     /**
@@ -204,7 +238,8 @@ public record RepairPlan(
                 confirmed.stream()
                         .map(Damage::file)
                         .filter(mayHaveHeldDrops::contains)
-                        .toList());
+                        .toList(),
+                copies);
     }
 
     /** The damage descriptions by file name. */

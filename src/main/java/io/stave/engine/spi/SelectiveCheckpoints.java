@@ -1,6 +1,7 @@
 package io.stave.engine.spi;
 
 import io.stave.CheckpointReport;
+import io.stave.engine.backup.CheckpointView;
 import java.nio.file.Path;
 import java.util.function.Predicate;
 
@@ -21,6 +22,9 @@ public interface SelectiveCheckpoints {
      * caller must verify what it uploads, and may have an intact copy already.
      */
     CheckpointReport checkpointForUpload(Path directory);
+
+    /** Returns the source of checkpoints that are read in place. Closing the store ends them. */
+    CheckpointView.Source views();
 
     /**
      * Verifies the store's own segment or blob, after a copy of it has turned out to be damaged. The store reports what

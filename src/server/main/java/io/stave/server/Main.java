@@ -1,7 +1,6 @@
 package io.stave.server;
 
 import io.stave.server.cluster.AddressCache;
-import io.stave.server.commands.BackupCommand;
 import io.stave.server.commands.ClusterCommand;
 import io.stave.server.commands.FollowCommand;
 import io.stave.server.commands.ServeCommand;
@@ -44,7 +43,6 @@ public final class Main {
         commands.put("serve", ServeCommand.class);
         commands.put("token", TokenCommand.class);
         commands.put("cluster", ClusterCommand.class);
-        commands.put("backup", BackupCommand.class);
         commands.put("follow", FollowCommand.class);
         return commands;
     }

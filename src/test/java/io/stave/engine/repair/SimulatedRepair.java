@@ -2,6 +2,7 @@ package io.stave.engine.repair;
 
 import io.stave.engine.io.StoreDirectory;
 import java.io.IOException;
+import java.util.List;
 import java.util.function.Consumer;
 
 /** Runs the steps of {@link Repair#run} on simulated directories. */
@@ -19,7 +20,16 @@ public final class SimulatedRepair {
 
     public static RepairPlan run(StoreDirectory store, StoreDirectory quarantine, Consumer<RepairPlan> announce)
             throws IOException {
-        RepairPlan plan = RepairInspection.plan(store);
+        return run(store, quarantine, List.of(), announce);
+    }
+
+    public static RepairPlan run(
+            StoreDirectory store,
+            StoreDirectory quarantine,
+            Iterable<Generation> backups,
+            Consumer<RepairPlan> announce)
+            throws IOException {
+        RepairPlan plan = Mending.plan(store, RepairInspection::plan, backups);
         announce.accept(plan);
         Repair.execute(store, quarantine, plan);
         return plan;

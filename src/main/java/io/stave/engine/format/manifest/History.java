@@ -57,6 +57,11 @@ public record History(List<Epoch> epochs) {
         return knows(sequence) && other.knows(sequence) && idAt(sequence) != other.idAt(sequence);
     }
 
+    /** Whether both histories know which epoch wrote a sequence, and name the same one. */
+    public boolean sharesWith(History other, long sequence) {
+        return isCompleteFrom(sequence) && other.isCompleteFrom(sequence) && idAt(sequence) == other.idAt(sequence);
+    }
+
     /** Whether it has the epoch that wrote a sequence, and so all later ones. A rebuilt MANIFEST makes up the first. */
     public boolean isCompleteFrom(long sequence) {
         return knows(sequence) && (sequence > lastOf(0) || epochs.get(0).isTagged());

@@ -61,6 +61,11 @@ public final class ManifestFile {
         }
     }
 
+    /** Returns the content of a MANIFEST's file. */
+    public static ByteBuffer encode(Manifest manifest) {
+        return ManifestFormat.encode(manifest);
+    }
+
     static ByteBuffer readBytes(ReadableFile file, String name) throws IOException {
         // Verify the header and the file length before allocating a buffer.
         ByteBuffer header = FileHeader.read(file, ManifestFormat.MAGIC, ManifestFormat.VERSION);

@@ -82,7 +82,7 @@ public final class CompressedRecords {
                     offset,
                     "a dictionary for this compressed value",
                     "that both copies are damaged",
-                    "All compressed values of this segment are affected. Restore the file from a backup.");
+                    "All compressed values of this segment are affected. Run 'stave repair --from=BACKUPS'.");
         }
         int uncompressed = length > PREFIX_LENGTH ? uncompressedLength(bytes, at) : -1;
         if (uncompressed < 0 || uncompressed > RecordFormat.MAX_VALUE) {

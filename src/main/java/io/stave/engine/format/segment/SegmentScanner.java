@@ -87,9 +87,16 @@ public final class SegmentScanner {
      * @throws IOException if the file cannot be read
      */
     public ScanResult follow(ReadableFile file, SegmentHeader header, long from, long lastSequence) throws IOException {
+        return follow(file, header, from, lastSequence, record -> {});
+    }
+
+    /** The same with a visitor. */
+    public ScanResult follow(
+            ReadableFile file, SegmentHeader header, long from, long lastSequence, RecordVisitor visitor)
+            throws IOException {
         begin(header, from, lastSequence);
         zerosEnd = true;
-        return walk(file, header, file.length(), record -> {});
+        return walk(file, header, file.length(), visitor);
     }
 
     private void begin(SegmentHeader header, long from, long lastSequence) {

@@ -2,8 +2,10 @@ package io.stave.crash.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.stave.BackupException;
 import io.stave.Stave;
 import io.stave.StaveException;
+import io.stave.backup.repository.Repository;
 import io.stave.crash.check.KeyHistory;
 import io.stave.crash.check.KeyHistory.Kind;
 import io.stave.crash.check.KeyHistory.Operation;
@@ -11,8 +13,7 @@ import io.stave.crash.cluster.TestCluster.NodeEvent;
 import io.stave.crashtest.runner.Jvm;
 import io.stave.crashtest.runner.Scratch;
 import io.stave.server.Main;
-import io.stave.server.backup.BackupException;
-import io.stave.server.backup.Repository;
+import io.stave.server.backup.Repositories;
 import io.stave.server.lifecycle.CheckpointSocket;
 import io.stave.server.replica.Replica;
 import io.stave.server.service.Namespace;
@@ -130,7 +131,7 @@ final class ClusterBackup {
     /** Works like {@code stave backup create}, but never reads the node's disk, which may lose power at any time. */
     private static boolean isMade(TestNode node, Path target) throws InterruptedException {
         FutureTask<Boolean> backup = new FutureTask<>(() -> {
-            try (Repository repository = Repository.open(target.toString(), true)) {
+            try (Repository repository = Repositories.open(target.toString(), true)) {
                 if (!CheckpointSocket.isSharded(node.data())) {
                     return false;
                 }

@@ -1,18 +1,28 @@
 package io.stave.server.backup;
 
+import io.stave.BackupException;
+import io.stave.BackupException.Reason;
 import io.stave.CorruptionException;
+import io.stave.backup.repository.Backup;
+import io.stave.backup.repository.BackupCheck;
+import io.stave.backup.repository.CheckResult;
+import io.stave.backup.repository.Checksums;
+import io.stave.backup.repository.Downloads;
+import io.stave.backup.repository.ProgressCallback;
+import io.stave.backup.repository.Repository;
+import io.stave.backup.repository.StoredFile;
+import io.stave.backup.repository.StoredShard;
 import io.stave.engine.backup.RecordChecks.Check;
 import io.stave.engine.io.DurableFiles;
+import io.stave.engine.io.PrivateDirectory;
 import io.stave.engine.io.ReadOnlyDirectory;
 import io.stave.engine.io.ReadableFile;
-import io.stave.server.backup.BackupException.Reason;
-import io.stave.server.backup.BackupTarget.Item;
+import io.stave.engine.io.RealDirectory;
+import io.stave.engine.io.StoreDirectory;
 import io.stave.server.replica.ShardMerger;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,13 +31,12 @@ import java.nio.file.attribute.UserPrincipal;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Restores a backup into the directory of a new server. Files are downloaded to a {@code restoring} subdirectory,
@@ -38,7 +47,6 @@ public final class BackupRestorer {
 
     private static final String RESTORING = "restoring";
     private static final String STORE = "store";
-    private static final String TOKENS = "tokens";
     private static final String LOCK = "lock";
 
     /** The file that identifies the backup and lists the shards already merged into the store. */
@@ -46,6 +54,11 @@ public final class BackupRestorer {
 
     /** Begins a line of that file that describes a shard's damage, so that a resumed restore reports it too. */
     private static final String DAMAGE = "damage: ";
+
+    /** Fills a new directory with a store of the backup, given that store's directory in the backup. */
+    public interface Salvage {
+        void into(String source, Path store) throws IOException;
+    }
 
     private BackupRestorer() {}
 
@@ -65,6 +78,13 @@ public final class BackupRestorer {
      */
     public static String run(Repository repository, Backup backup, Path data, ProgressCallback progress)
             throws IOException {
+        return run(repository, backup, data, null, progress);
+    }
+
+    /** The same for a damaged backup, whose stores {@code salvage} writes. */
+    public static String run(
+            Repository repository, Backup backup, Path data, @Nullable Salvage salvage, ProgressCallback progress)
+            throws IOException {
         if (Files.exists(data.resolve(STORE)) || Files.exists(data.resolve("cluster"))) {
             throw new BackupException(
                     Reason.FOREIGN,
@@ -82,22 +102,50 @@ public final class BackupRestorer {
                 Set<Path> wanted = paths(next, backup.files());
                 wanted.add(next.resolve(LOCK));
                 deleteAllExcept(next, wanted);
-                download(repository, backup.files(), next, new ProgressTracker(progress, backup.bytes()));
-                damage = check(backup, backup.files(), next);
+                ProgressTracker steps = new ProgressTracker(progress, backup.bytes());
+                download(repository, filesIn(backup, ""), next, steps);
+                damage = fetch(repository, backup, Backup.STORE, next, salvage, steps);
             } else {
-                damage = mergeShards(repository, backup, next, progress);
+                damage = mergeShards(repository, backup, next, salvage, progress);
             }
+            ServerLineage.record(data, backup);
             chownToServer(next, data);
-            Path tokens = next.resolve(TOKENS);
-            if (Files.exists(tokens) && !Files.exists(data.resolve(TOKENS))) {
+            Path tokens = next.resolve(CheckpointFiles.TOKENS);
+            if (Files.exists(tokens) && !Files.exists(data.resolve(CheckpointFiles.TOKENS))) {
                 PrivateDirectory.restrictToOwner(tokens);
-                DurableFiles.rename(tokens, data.resolve(TOKENS));
+                DurableFiles.rename(tokens, data.resolve(CheckpointFiles.TOKENS));
             }
             DurableFiles.rename(next.resolve(STORE), data.resolve(STORE));
         }
         deleteAllExcept(next, Set.of());
         Files.delete(next);
         return damage;
+    }
+
+    private static List<StoredFile> filesIn(Backup backup, String directory) {
+        return backup.files().stream()
+                .filter(file -> file.directory().equals(directory))
+                .toList();
+    }
+
+    /** Downloads or salvages one store of the backup, and describes the damage that it still has. */
+    private static String fetch(
+            Repository repository,
+            Backup backup,
+            String source,
+            Path next,
+            @Nullable Salvage salvage,
+            ProgressTracker steps)
+            throws IOException {
+        List<StoredFile> files = filesIn(backup, source);
+        Path directory = PrivateDirectory.create(next.resolve(source));
+        deleteAllExcept(directory, salvage == null ? paths(next, files) : Set.of());
+        if (salvage != null) {
+            salvage.into(source, directory);
+            return "";
+        }
+        download(repository, files, next, steps);
+        return check(backup, files, next);
     }
 
     /** Describes the damage in downloaded files. For a checked backup, their SHA-256 has proved that there is none. */
@@ -163,7 +211,8 @@ public final class BackupRestorer {
     }
 
     /** Downloads a cluster's shards one at a time and merges each into the store. Describes their damage. */
-    private static String mergeShards(Repository repository, Backup backup, Path next, ProgressCallback progress)
+    private static String mergeShards(
+            Repository repository, Backup backup, Path next, @Nullable Salvage salvage, ProgressCallback progress)
             throws IOException {
         Path united = next.resolve(MERGED_SHARDS);
         List<String> done = new ArrayList<>(Files.exists(united) ? Files.readAllLines(united) : List.of());
@@ -175,20 +224,15 @@ public final class BackupRestorer {
         }
         // Each byte counts twice: once downloaded, once merged.
         ProgressTracker steps = new ProgressTracker(progress, 2 * backup.bytes());
-        Set<StoredFile> others = new HashSet<>(backup.files());
         for (StoredShard shard : backup.shards()) {
-            List<StoredFile> files = backup.files().stream()
-                    .filter(file -> file.path().startsWith(shard.directory()))
-                    .toList();
-            files.forEach(others::remove);
-            long bytes = files.stream().mapToLong(StoredFile::length).sum();
+            long bytes = filesIn(backup, shard.directory()).stream()
+                    .mapToLong(StoredFile::length)
+                    .sum();
             if (done.contains(shard.directory())) {
                 steps.add(2 * bytes);
             } else {
-                Path directory = PrivateDirectory.create(next.resolve(shard.directory()));
-                deleteAllExcept(directory, paths(next, files));
-                download(repository, files, next, steps);
-                String damage = check(backup, files, next);
+                Path directory = next.resolve(shard.directory());
+                String damage = fetch(repository, backup, shard.directory(), next, salvage, steps);
                 try {
                     ShardMerger.add(
                             directory,
@@ -213,60 +257,30 @@ public final class BackupRestorer {
                 deleteAllExcept(directory, Set.of());
             }
         }
-        download(repository, others, next, steps);
+        download(repository, filesIn(backup, ""), next, steps);
         return done.stream()
                 .filter(line -> line.startsWith(DAMAGE))
                 .map(line -> line.substring(DAMAGE.length()))
                 .collect(Collectors.joining("; "));
     }
 
-    private static void note(List<String> united, Path next) {
-        new DirectoryTarget(next).put(MERGED_SHARDS, String.join("\n", united).getBytes(StandardCharsets.US_ASCII));
+    private static void note(List<String> united, Path next) throws IOException {
+        DurableFiles.write(next.resolve(MERGED_SHARDS), String.join("\n", united));
     }
 
     private static Set<Path> paths(Path next, Collection<StoredFile> files) {
         return files.stream().map(file -> next.resolve(file.path())).collect(Collectors.toSet());
     }
 
-    private static void download(Repository repository, Collection<StoredFile> files, Path next, ProgressTracker steps)
+    /** All files must be in one directory. */
+    private static void download(Repository repository, List<StoredFile> files, Path next, ProgressTracker steps)
             throws IOException {
-        Set<Path> directories = paths(next, files).stream().map(Path::getParent).collect(Collectors.toSet());
-        for (Path directory : directories) {
-            var unused = PrivateDirectory.create(directory);
-        }
-        Map<String, List<Item>> there = repository.files();
-        try {
-            ParallelTransfers.each(files, file -> {
-                Path path = next.resolve(file.path());
-                boolean has = Files.exists(path)
-                        && Files.size(path) == file.length()
-                        && Checksums.of(path).equals(file.sha256());
-                if (!has && !download(repository, there.getOrDefault(file.sha256(), List.of()), path)) {
-                    throw new BackupException(
-                            Reason.DAMAGED,
-                            "the backup cannot be restored because " + file.path() + " is damaged or missing in "
-                                    + repository + "; 'stave backup verify' shows which backups are intact");
-                }
-                DurableFiles.sync(path); // also a file from an earlier attempt, which may have ended before its fsync
-                steps.add(file.length());
-            });
-        } catch (UncheckedIOException e) {
-            throw e.getCause();
-        }
-        for (Path directory : directories) {
-            DurableFiles.sync(directory);
-        }
-    }
-
-    private static boolean download(Repository repository, List<Item> copies, Path to) throws IOException {
-        try (FileChannel channel = FileChannel.open(to, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-            for (Item copy : copies) {
-                if (repository.copy(copy, () -> Channels.newOutputStream(channel.truncate(0)))) {
-                    return true;
-                }
+        if (!files.isEmpty()) {
+            try (StoreDirectory directory =
+                    RealDirectory.open(next.resolve(files.get(0).directory()))) {
+                Downloads.into(directory, repository, files, steps::add);
             }
         }
-        return false;
     }
 
     /** Deletes all but the wanted files, and any directories left empty. */

@@ -2,7 +2,13 @@ package io.stave.server.backup;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
-import io.stave.server.backup.BackupException.Reason;
+import io.stave.BackupException;
+import io.stave.BackupException.Reason;
+import io.stave.backup.repository.Backup;
+import io.stave.backup.repository.DirectoryTarget;
+import io.stave.backup.repository.NewBackup;
+import io.stave.backup.repository.Repository;
+import io.stave.backup.repository.Retention;
 import io.stave.server.jvm.DaemonThreads;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -39,7 +45,7 @@ public final class BackupScheduler implements AutoCloseable {
          * @throws BackupException if it is malformed
          */
         public Plan {
-            BackupTarget.of(target).close();
+            Repositories.target(target).close();
         }
     }
 
@@ -144,7 +150,7 @@ public final class BackupScheduler implements AutoCloseable {
                 // Check early: another node may make a backup, and the age metric should reflect it.
                 return shorter(wait, longer(plan.every().dividedBy(4), MIN_BACKOFF));
             }
-            BackupCreator.Result result = repository.makeRoomFor(
+            NewBackup result = repository.makeRoomFor(
                     () -> node.createBackup(repository, plan.keep(), (done, total) -> {}), this::logCleanupFailure);
             newest = result.backup().time();
             LOG.log(
@@ -161,13 +167,13 @@ public final class BackupScheduler implements AutoCloseable {
         String target = plan.target();
         boolean known = looked || node.knows(target);
         try {
-            Repository repository = Repository.open(target, !known, watchdog);
+            Repository repository = Repositories.open(target, !known, watchdog);
             if (!known) {
                 node.remember(target);
             }
             return repository;
         } catch (BackupException e) {
-            if (!known || e.reason() != Reason.ABSENT || target.startsWith(Repository.S3)) {
+            if (!known || e.reason() != Reason.ABSENT || DirectoryTarget.parse(target) == null) {
                 throw e;
             }
             throw new BackupException(

@@ -1,5 +1,9 @@
 package io.stave.server.backup;
 
+import io.stave.BackupException;
+import io.stave.backup.repository.NewBackup;
+import io.stave.backup.repository.ProgressCallback;
+import io.stave.backup.repository.Repository;
 import java.time.Duration;
 
 /**
@@ -34,7 +38,7 @@ public interface BackupSource extends Checkpoint.Source {
      * @param keep the retention period; zero to keep it until deleted
      * @throws BackupException on failure, in which case no backup is created
      */
-    default BackupCreator.Result createBackup(Repository repository, Duration keep, ProgressCallback progress) {
+    default NewBackup createBackup(Repository repository, Duration keep, ProgressCallback progress) {
         return BackupCreator.run(repository, this, keep, progress);
     }
 }

@@ -1,5 +1,6 @@
 package io.stave.server.backup;
 
+import io.stave.BackupException;
 import io.stave.engine.io.HostName;
 import java.nio.file.Path;
 

@@ -1,6 +1,7 @@
 package io.stave.server.backup;
 
-import io.stave.server.backup.BackupException.Reason;
+import io.stave.BackupException;
+import io.stave.BackupException.Reason;
 import java.net.URI;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;

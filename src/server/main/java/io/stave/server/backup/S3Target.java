@@ -1,12 +1,15 @@
 package io.stave.server.backup;
 
-import io.stave.server.backup.BackupException.Reason;
+import io.stave.BackupException;
+import io.stave.BackupException.Reason;
+import io.stave.backup.repository.BackupTarget;
+import io.stave.backup.repository.Checksums;
+import io.stave.backup.repository.Repository;
+import io.stave.engine.io.FileInput;
+import io.stave.engine.io.ReadableFile;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.time.Instant;
@@ -146,22 +149,23 @@ final class S3Target implements BackupTarget {
     }
 
     @Override
-    public long put(String name, Path file) throws IOException {
+    public long put(String name, ReadableFile file) throws IOException {
         CRC32C crc = new CRC32C();
-        long length = Files.size(file);
-        try {
-            if (length <= PART_BYTES) {
-                put(name, () -> section(file, 0, length), length, crc);
-            } else {
-                putParts(name, file, length, crc);
-            }
-            return crc.getValue();
-        } catch (SourceFileMissing e) {
-            throw e.file;
+        long length = file.length();
+        if (length <= PART_BYTES) {
+            put(name, () -> section(file, 0, length), length, crc);
+        } else {
+            putParts(name, file, length, crc);
         }
+        return crc.getValue();
     }
 
-    private void putParts(String name, Path file, long length, CRC32C crc) {
+    @Override
+    public boolean isRemote() {
+        return true;
+    }
+
+    private void putParts(String name, ReadableFile file, long length, CRC32C crc) {
         String upload = call(() -> client.createMultipartUpload(request ->
                         request.bucket(address.bucket()).key(key(name)).overrideConfiguration(timeoutsFor(0)))
                 .uploadId());
@@ -227,7 +231,8 @@ final class S3Target implements BackupTarget {
                 RequestBody.fromContentProvider(content, length, "application/octet-stream")));
     }
 
-    private CompletedPart part(String name, String upload, int number, Path file, long from, long length, CRC32C crc) {
+    private CompletedPart part(
+            String name, String upload, int number, ReadableFile file, long from, long length, CRC32C crc) {
         ContentStreamProvider content = () -> section(file, from, length);
         String sum = md5(content, crc);
         String tag = call(() -> client.uploadPart(
@@ -242,26 +247,8 @@ final class S3Target implements BackupTarget {
         return CompletedPart.builder().partNumber(number).eTag(tag).build();
     }
 
-    /** The file to upload has disappeared. */
-    private static final class SourceFileMissing extends RuntimeException {
-        private static final long serialVersionUID = 1L;
-
-        private final NoSuchFileException file;
-
-        SourceFileMissing(NoSuchFileException file) {
-            super(file);
-            this.file = file;
-        }
-    }
-
-    private static InputStream section(Path file, long from, long length) {
-        try {
-            return new SectionInputStream(Files.newInputStream(file), from, length);
-        } catch (NoSuchFileException e) {
-            throw new SourceFileMissing(e);
-        } catch (IOException e) {
-            throw new BackupException(Reason.NO_CHECKPOINT, "cannot read " + file + ": " + e.getMessage(), e);
-        }
+    private static InputStream section(ReadableFile file, long from, long length) {
+        return new FileInput(file, from, from + length, () -> {});
     }
 
     /** Also updates {@code crc}. S3 rejects an upload that differs from the MD5, so both describe the stored bytes. */
@@ -326,8 +313,8 @@ final class S3Target implements BackupTarget {
             Throwable cause = e;
             while (cause.getCause() != null) {
                 cause = cause.getCause();
-                if (cause instanceof SourceFileMissing || cause instanceof BackupException) {
-                    throw (RuntimeException) cause;
+                if (cause instanceof BackupException known) {
+                    throw known;
                 }
             }
             boolean unknown = String.valueOf(e.getMessage()).contains("credentials");

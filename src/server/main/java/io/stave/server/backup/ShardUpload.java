@@ -1,6 +1,14 @@
 package io.stave.server.backup;
 
-import io.stave.server.backup.BackupException.Reason;
+import io.stave.BackupException;
+import io.stave.BackupException.Reason;
+import io.stave.backup.repository.Backup;
+import io.stave.backup.repository.BackupTransfer;
+import io.stave.backup.repository.NewBackup;
+import io.stave.backup.repository.ProgressCallback;
+import io.stave.backup.repository.Repository;
+import io.stave.backup.repository.StoredFile;
+import io.stave.backup.repository.StoredShard;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -8,7 +16,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
@@ -51,20 +58,13 @@ public final class ShardUpload {
             BiConsumer<StoredShard, String> recheck,
             ProgressCallback progress)
             throws IOException {
-        Map<StoredFile, Path> files = new HashMap<>();
+        CheckpointFiles files = new CheckpointFiles();
         for (Map.Entry<StoredShard, Path> shard : shards.entrySet()) {
-            files.putAll(BackupCreator.list(shard.getKey().directory(), shard.getValue()));
+            files = files.addStore(shard.getKey().directory(), shard.getValue());
         }
         BackupTransfer transfer = new BackupTransfer(repository);
-        Backup backup = new Backup(
-                Instant.now(),
-                server,
-                node,
-                BackupCreator.release(),
-                0,
-                Duration.ZERO,
-                List.of(),
-                List.copyOf(shards.keySet()));
+        Backup backup = new Backup(Instant.now(), server, node, Backup.runningRelease(), 0, Duration.ZERO, List.of())
+                .withShards(List.copyOf(shards.keySet()));
         BackupTransfer.Damage damage = transfer.store(backup, files, progress);
         for (StoredShard shard : shards.keySet()) {
             damage.paths().stream()
@@ -74,7 +74,7 @@ public final class ShardUpload {
         }
         if (!damage.problem().isEmpty()) {
             // For this reason the coordinator retries, with another replica if there is one.
-            throw new BackupException(Reason.NO_CHECKPOINT, damage.refusal());
+            throw new BackupException(Reason.NO_CHECKPOINT, damage.refusal("server"));
         }
         transfer.announce();
         return new ShardUpload(transfer);
@@ -104,7 +104,7 @@ public final class ShardUpload {
      * @param keep the retention period; zero to keep it until deleted
      * @throws BackupException if a file is missing, in which case no backup is created
      */
-    public static BackupCreator.Result complete(
+    public static NewBackup complete(
             Repository repository,
             Instant time,
             String server,
@@ -123,16 +123,16 @@ public final class ShardUpload {
         shards.sort(Comparator.comparingInt(StoredShard::from));
         long version = shards.stream().mapToLong(StoredShard::version).max().orElse(0);
         BackupTransfer transfer = new BackupTransfer(repository);
+        Backup backup = new Backup(time, server, node, Backup.runningRelease(), version, keep, List.of())
+                .withShards(List.copyOf(shards));
         transfer.store(
-                new Backup(time, server, node, BackupCreator.release(), version, keep, List.of(), List.copyOf(shards)),
-                BackupCreator.tokens(data),
-                (done, total) -> {});
+                ServerLineage.of(backup, repository, data), new CheckpointFiles().addTokens(data), (done, total) -> {});
         transfer.add(files);
-        BackupCreator.Result result = transfer.complete();
+        NewBackup result = transfer.complete();
         if (result == null) {
             throw new BackupException(Reason.ABSENT, "files that were just stored in " + repository + " are gone");
         }
-        return new BackupCreator.Result(
+        return new NewBackup(
                 result.id(),
                 result.backup(),
                 result.files() + all.stream().mapToInt(Stored::files).sum(),

@@ -1,10 +1,10 @@
 package io.stave.server.backup;
 
+import io.stave.backup.repository.BackupTarget;
+import io.stave.engine.io.ReadableFile;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -106,8 +106,8 @@ final class TargetWatchdog {
         }
 
         @Override
-        public long put(String name, Path file) throws IOException {
-            try (Request unused = request("writing", name, Files.size(file))) {
+        public long put(String name, ReadableFile file) throws IOException {
+            try (Request unused = request("writing", name, file.length())) {
                 return target.put(name, file);
             }
         }
@@ -131,6 +131,11 @@ final class TargetWatchdog {
             try (Request unused = request("deleting", name, 0)) {
                 target.delete(name);
             }
+        }
+
+        @Override
+        public boolean isRemote() {
+            return target.isRemote();
         }
 
         @Override

@@ -1,6 +1,5 @@
 /**
- * Server backups: the repository format ({@link io.stave.server.backup.Repository}), creating and restoring backups,
- * and scheduling them.
+ * What a server adds to the library's {@link io.stave.backup.repository.Repository}: S3, shards, tokens and a schedule.
  */
 @NullMarked
 package io.stave.server.backup;

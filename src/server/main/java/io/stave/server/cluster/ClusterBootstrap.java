@@ -4,7 +4,7 @@ import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.Stave;
 import io.stave.engine.io.DurableFiles;
-import io.stave.server.backup.PrivateDirectory;
+import io.stave.engine.io.PrivateDirectory;
 import io.stave.server.cluster.group.FeatureVersions;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.group.NodeContext;

@@ -3,14 +3,15 @@ package io.stave.server.cluster;
 import com.alipay.sofa.jraft.NodeManager;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.stave.BackupException;
 import io.stave.CheckpointReport;
 import io.stave.Compression;
 import io.stave.Stats;
 import io.stave.StoreHealth;
+import io.stave.backup.repository.NewBackup;
+import io.stave.backup.repository.ProgressCallback;
+import io.stave.backup.repository.Repository;
 import io.stave.metrics.StaveMetrics;
-import io.stave.server.backup.BackupException;
-import io.stave.server.backup.ProgressCallback;
-import io.stave.server.backup.Repository;
 import io.stave.server.cluster.backup.BackupParticipant;
 import io.stave.server.cluster.backup.ClusterBackup;
 import io.stave.server.cluster.control.Controller;
@@ -435,8 +436,7 @@ public final class ClusterService implements KeyValueService {
      * @param keep the retention period; zero to keep the backup until it is deleted
      * @throws BackupException on failure, which leaves no backup
      */
-    public io.stave.server.backup.BackupCreator.Result backUp(
-            Repository repository, String server, Duration keep, ProgressCallback progress) {
+    public NewBackup backUp(Repository repository, String server, Duration keep, ProgressCallback progress) {
         return new ClusterBackup(shards, members, control, repository, server, progress).run(data(), keep);
     }
 

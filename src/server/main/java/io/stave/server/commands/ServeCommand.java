@@ -1,11 +1,11 @@
 package io.stave.server.commands;
 
+import io.stave.BackupException;
 import io.stave.Durability;
 import io.stave.cli.common.CommandException;
 import io.stave.cli.common.CompressionOption;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.Terminal;
-import io.stave.server.backup.BackupException;
 import io.stave.server.backup.BackupScheduler;
 import io.stave.server.cluster.ClusterService;
 import io.stave.server.lifecycle.Server;

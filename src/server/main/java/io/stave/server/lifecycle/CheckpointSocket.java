@@ -1,12 +1,13 @@
 package io.stave.server.lifecycle;
 
-import io.stave.server.backup.BackupCreator;
-import io.stave.server.backup.BackupException;
-import io.stave.server.backup.BackupException.Reason;
+import io.stave.BackupException;
+import io.stave.BackupException.Reason;
+import io.stave.backup.repository.NewBackup;
+import io.stave.backup.repository.ProgressCallback;
+import io.stave.backup.repository.Repository;
 import io.stave.server.backup.BackupSource;
 import io.stave.server.backup.Checkpoint;
-import io.stave.server.backup.ProgressCallback;
-import io.stave.server.backup.Repository;
+import io.stave.server.backup.Repositories;
 import io.stave.server.jvm.DaemonThreads;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -142,9 +143,8 @@ public final class CheckpointSocket implements AutoCloseable {
     }
 
     private void createBackup(String target, Duration keep, DataOutputStream out) throws IOException {
-        try (Repository repository = Repository.open(target, false)) {
-            BackupCreator.Result result =
-                    node.createBackup(repository, keep, (done, total) -> sendProgress(out, done, total));
+        try (Repository repository = Repositories.open(target, false)) {
+            NewBackup result = node.createBackup(repository, keep, (done, total) -> sendProgress(out, done, total));
             out.writeLong(DONE);
             out.writeUTF("");
             out.writeUTF(result.id());
@@ -215,8 +215,7 @@ public final class CheckpointSocket implements AutoCloseable {
     }
 
     /** Requests a backup from the server. */
-    public static BackupCreator.Result createBackup(
-            Path data, Repository repository, Duration keep, ProgressCallback progress) {
+    public static NewBackup createBackup(Path data, Repository repository, Duration keep, ProgressCallback progress) {
         return call(data, (out, in) -> {
             out.writeUTF(BACKUP);
             out.writeUTF(repository.address());
@@ -226,7 +225,7 @@ public final class CheckpointSocket implements AutoCloseable {
             }
             requireSuccess(in);
             String id = in.readUTF();
-            return new BackupCreator.Result(id, repository.read(id), in.readInt(), in.readLong());
+            return new NewBackup(id, repository.read(id), in.readInt(), in.readLong());
         });
     }
 

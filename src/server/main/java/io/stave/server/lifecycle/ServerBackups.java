@@ -3,15 +3,15 @@ package io.stave.server.lifecycle;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.stave.BackupException;
+import io.stave.BackupException.Reason;
+import io.stave.backup.repository.NewBackup;
+import io.stave.backup.repository.ProgressCallback;
+import io.stave.backup.repository.Repository;
 import io.stave.engine.io.DurableFiles;
-import io.stave.server.backup.BackupCreator;
-import io.stave.server.backup.BackupException;
-import io.stave.server.backup.BackupException.Reason;
 import io.stave.server.backup.BackupScheduler;
 import io.stave.server.backup.BackupSource;
 import io.stave.server.backup.Checkpoint;
-import io.stave.server.backup.ProgressCallback;
-import io.stave.server.backup.Repository;
 import io.stave.server.cluster.ClusterService;
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.service.KeyValueService;
@@ -150,7 +150,7 @@ final class ServerBackups implements BackupSource, AutoCloseable {
     }
 
     @Override
-    public BackupCreator.Result createBackup(Repository repository, Duration keep, ProgressCallback progress) {
+    public NewBackup createBackup(Repository repository, Duration keep, ProgressCallback progress) {
         ClusterService cluster = shardedCluster();
         return cluster == null
                 ? BackupSource.super.createBackup(repository, keep, progress)

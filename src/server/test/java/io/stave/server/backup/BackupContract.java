@@ -6,7 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.server.backup.BackupException.Reason;
+import io.stave.BackupException;
+import io.stave.BackupException.Reason;
+import io.stave.backup.repository.Backup;
+import io.stave.backup.repository.BackupVerifier;
+import io.stave.backup.repository.Checksums;
+import io.stave.backup.repository.NewBackup;
+import io.stave.backup.repository.ProgressCallback;
+import io.stave.backup.repository.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,7 +47,7 @@ abstract class BackupContract {
     abstract String address();
 
     final Repository repository() {
-        return Repository.open(address(), true);
+        return Repositories.open(address(), true);
     }
 
     /** A fake server whose checkpoint consists of the files that the test wrote. */
@@ -75,13 +82,13 @@ abstract class BackupContract {
         }
     }
 
-    final BackupCreator.Result backUp(Node node, Duration keep) {
+    final NewBackup backUp(Node node, Duration keep) {
         try (Repository repository = repository()) {
             return BackupCreator.run(repository, node, keep, QUIET);
         }
     }
 
-    final BackupCreator.Result backUp(Node node) {
+    final NewBackup backUp(Node node) {
         return backUp(node, Duration.ZERO);
     }
 
@@ -96,6 +103,7 @@ abstract class BackupContract {
                 files.put(data.relativize(file).toString(), Files.readString(file));
             }
         }
+        files.remove(ServerLineage.FILE);
         return files;
     }
 
@@ -136,9 +144,9 @@ abstract class BackupContract {
     void backupsAreCompleteAndIncremental() throws IOException {
         Node node = new Node("a", SERVER).write("1.seg", "one").write("index", "first");
         Files.writeString(node.data.resolve("tokens"), "token");
-        BackupCreator.Result first = backUp(node);
+        NewBackup first = backUp(node);
         node.write("2.seg", "two").write("index", "second");
-        BackupCreator.Result second = backUp(node);
+        NewBackup second = backUp(node);
         assertEquals(3, first.files());
         assertEquals(2, second.files());
         assertEquals(List.of(first.id(), second.id()), list());
@@ -152,8 +160,8 @@ abstract class BackupContract {
     void filesWithTheSameNameButDifferentContentAreStoredSeparately() throws IOException {
         Node one = new Node("a", SERVER).write("1.seg", "one").write("2.seg", "both");
         Node other = new Node("b", SERVER).write("1.seg", "two").write("2.seg", "both");
-        BackupCreator.Result first = backUp(one);
-        BackupCreator.Result second = backUp(other);
+        NewBackup first = backUp(one);
+        NewBackup second = backUp(other);
         assertEquals(1, second.files());
         assertEquals("one", restored(first.id()).get("store/1.seg"));
         assertEquals("two", restored(second.id()).get("store/1.seg"));
@@ -164,7 +172,7 @@ abstract class BackupContract {
         Node node = new Node("a", SERVER).write("1.seg", "one").write("index", "first");
         AtomicBoolean replaced = new AtomicBoolean();
         try (Repository repository = repository()) {
-            BackupCreator.Result result = BackupCreator.run(repository, node, Duration.ZERO, (done, total) -> {
+            NewBackup result = BackupCreator.run(repository, node, Duration.ZERO, (done, total) -> {
                 if (replaced.compareAndSet(false, true)) {
                     try {
                         node.write("index", "second").write("2.seg", "two");
@@ -270,7 +278,7 @@ abstract class BackupContract {
 
     /** Runs a backup that fails for lack of space, which triggers the deletion of old ones. */
     void backUpToFullTarget() {
-        try (Repository repository = Repository.open(address(), false)) {
+        try (Repository repository = Repositories.open(address(), false)) {
             BackupException full = new BackupException(Reason.FULL, "no space left");
             assertThrows(
                     BackupException.class,
@@ -295,7 +303,7 @@ abstract class BackupContract {
         node.write("2.seg", "two");
         AtomicBoolean deleted = new AtomicBoolean();
         try (Repository repository = repository()) {
-            BackupCreator.Result second = BackupCreator.run(repository, node, Duration.ZERO, (done, total) -> {
+            NewBackup second = BackupCreator.run(repository, node, Duration.ZERO, (done, total) -> {
                 if (deleted.compareAndSet(false, true)) {
                     repository.delete(first);
                     repository.collectGarbage();
@@ -311,7 +319,7 @@ abstract class BackupContract {
     @Test
     void filesReservedByARunningBackupAreNotGarbageCollected() throws IOException {
         Node node = new Node("a", SERVER).write("1.seg", "one");
-        BackupCreator.Result first = backUp(node);
+        NewBackup first = backUp(node);
         try (Repository repository = repository()) {
             repository.announce("run", first.backup());
             repository.delete(first.id());
@@ -330,7 +338,7 @@ abstract class BackupContract {
     @Test
     void filesUploadedByAnInterruptedBackupAreReused() throws IOException {
         Node node = new Node("a", SERVER).write("1.seg", "one").write("2.seg", "two");
-        BackupCreator.Result first = backUp(node);
+        NewBackup first = backUp(node);
         try (Stream<Path> all = Files.walk(root())) {
             for (Path file :
                     all.filter(file -> file.toString().contains(first.id())).toList()) {
@@ -395,7 +403,7 @@ abstract class BackupContract {
 
     @Test
     void backupIdEncodesItsTimestampAndServerId() throws IOException {
-        BackupCreator.Result result = backUp(new Node("a", SERVER).write("1.seg", "one"));
+        NewBackup result = backUp(new Node("a", SERVER).write("1.seg", "one"));
         Instant time = result.backup().time();
         assertEquals(time.toEpochMilli(), Backup.time(result.id()).toEpochMilli());
         assertEquals(SERVER, Backup.server(result.id()));

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.stave.backup.repository.Backup;
+import io.stave.backup.repository.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -58,7 +60,7 @@ class BackupSchedulerTest {
 
     /** Records a backup of the given age by a node. */
     private void backup(String node, Duration ago) throws IOException {
-        try (Repository repository = Repository.open(target(), true)) {
+        try (Repository repository = Repositories.open(target(), true)) {
             Backup backup = new Backup(Instant.now().minus(ago), "0123abcd", node, "", 1, HOUR, List.of());
             assertTrue(repository.list().isEmpty());
             assertEquals(1, List.of(repository.add(backup)).size());

@@ -4,12 +4,20 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.BackupException;
+import io.stave.BackupException.Reason;
 import io.stave.Batch;
 import io.stave.Durability;
 import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.Stave;
-import io.stave.server.backup.BackupException.Reason;
+import io.stave.backup.repository.Backup;
+import io.stave.backup.repository.BackupTarget;
+import io.stave.backup.repository.BackupVerifier;
+import io.stave.backup.repository.Checksums;
+import io.stave.backup.repository.Repository;
+import io.stave.backup.repository.StoredFile;
+import io.stave.backup.repository.StoredShard;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -75,12 +83,12 @@ abstract class DamagedBackupContract extends BackupContract {
     private String backUpUnchecked() throws IOException {
         try (Repository repository = repository()) {
             List<StoredFile> files = new ArrayList<>();
-            for (var file : BackupCreator.list("store/", checkpoint()).entrySet()) {
-                byte[] content = Files.readAllBytes(file.getValue());
+            for (StoredFile file :
+                    new CheckpointFiles().addStore("store/", checkpoint()).files()) {
+                byte[] content = Files.readAllBytes(checkpoint().resolve(file.name()));
                 String sum = Checksums.of(content);
                 repository.store(sum, "old", content);
-                files.add(new StoredFile(
-                        file.getKey().path(), content.length, sum, file.getKey().stamp()));
+                files.add(new StoredFile(file.path(), content.length, sum, file.stamp()));
             }
             Instant time = Instant.EPOCH.plusSeconds(repository.backups().size());
             return repository.add(new Backup(time, SERVER, "a", "0.9.0", 1, HOUR, files));
@@ -152,7 +160,7 @@ abstract class DamagedBackupContract extends BackupContract {
         Backup first = backUp(node).backup();
         Path damaged = BitRot.flip(checkpoint(), VALUE);
         assertEquals(first.files(), backUp(node).backup().files());
-        try (BackupTarget target = BackupTarget.of(address())) {
+        try (BackupTarget target = Repositories.target(address())) {
             target.list(Repository.FILES).forEach(file -> target.delete(file.name()));
         }
         assertRefused(node, damaged);

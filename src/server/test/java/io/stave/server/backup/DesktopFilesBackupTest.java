@@ -2,10 +2,12 @@ package io.stave.server.backup;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.stave.backup.repository.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -19,7 +21,7 @@ class DesktopFilesBackupTest {
     void directoryWithOnlyThoseFilesIsEmpty() throws IOException {
         Files.createFile(directory.resolve(".DS_Store"));
         Files.createDirectory(directory.resolve(".Trashes"));
-        try (Repository repository = Repository.open(directory.toString(), true)) {
+        try (Repository repository = Repositories.open(directory.toString(), true)) {
             Files.createFile(
                     Files.createDirectories(directory.resolve("backups")).resolve(".DS_Store"));
             assertEquals(Map.of(), repository.backups());
@@ -29,6 +31,7 @@ class DesktopFilesBackupTest {
     @Test
     void theyAreNotBackedUp() throws IOException {
         Files.createFile(directory.resolve(".DS_Store"));
-        assertEquals(Map.of(), BackupCreator.list("store/", directory));
+        assertEquals(
+                Set.of(), new CheckpointFiles().addStore("store/", directory).files());
     }
 }

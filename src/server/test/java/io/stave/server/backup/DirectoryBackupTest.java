@@ -6,11 +6,19 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assumptions.abort;
 
+import io.stave.BackupException;
+import io.stave.BackupException.Reason;
 import io.stave.ClassPaths;
 import io.stave.Durability;
+import io.stave.backup.repository.Backup;
+import io.stave.backup.repository.BackupTransfer;
+import io.stave.backup.repository.BackupVerifier;
+import io.stave.backup.repository.Checksums;
+import io.stave.backup.repository.NewBackup;
+import io.stave.backup.repository.Repository;
 import io.stave.engine.format.image.TableFile;
 import io.stave.engine.io.PowerCut;
-import io.stave.server.backup.BackupException.Reason;
+import io.stave.engine.io.PrivateDirectory;
 import io.stave.server.replica.local.StandaloneService;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Namespace;
@@ -59,7 +67,7 @@ class DirectoryBackupTest extends DamagedBackupContract {
 
     @Test
     void backupsOfTheFirstReleaseCanBeRestored() throws IOException {
-        try (Repository repository = Repository.open(RELEASED.toString(), false)) {
+        try (Repository repository = Repositories.open(RELEASED.toString(), false)) {
             String id = repository.find(null);
             assertEquals(List.of("20270101T120000500Z-0123abcd-ba4db721d8046e03"), repository.list());
             // Its files match their SHA-256, but are placeholders instead of a store.
@@ -84,7 +92,7 @@ class DirectoryBackupTest extends DamagedBackupContract {
                 Files.copy(files, path);
             }
         }
-        try (Repository repository = Repository.open(address(), false)) {
+        try (Repository repository = Repositories.open(address(), false)) {
             Backup backup = repository.read(repository.find(null));
             assertEquals(Map.of(), BackupVerifier.run(repository, repository.list(), QUIET));
             // An interrupted restore of another backup has already merged all of its shards.
@@ -242,7 +250,7 @@ class DirectoryBackupTest extends DamagedBackupContract {
         backUp(node);
         AtomicBoolean deleted = new AtomicBoolean();
         try (Repository repository = repository()) {
-            BackupCreator.Result next = BackupCreator.run(repository, node, Duration.ZERO, (done, total) -> {
+            NewBackup next = BackupCreator.run(repository, node, Duration.ZERO, (done, total) -> {
                 if (deleted.compareAndSet(false, true)) {
                     delete("one");
                 }
@@ -326,13 +334,13 @@ class DirectoryBackupTest extends DamagedBackupContract {
 
     @Test
     void fileModifiedAfterHashingIsNotUploadedUnderItsOldDigest() throws IOException {
-        Path file = Files.write(directory.resolve("1.seg"), new byte[2 << 20]);
-        StoredFile before = StoredFile.of("store/1.seg", file);
+        Path file =
+                Files.write(Files.createDirectory(directory.resolve("store")).resolve("1.seg"), new byte[2 << 20]);
+        CheckpointFiles before = new CheckpointFiles().addStore("store/", file.getParent());
         Files.write(file, new byte[1 << 21 | 1]);
         try (Repository repository = repository()) {
             Backup backup = new Backup(Instant.now(), "0123abcd", "a", "", 1, Duration.ZERO, List.of());
-            assertThrows(NoSuchFileException.class, () -> new BackupTransfer(repository)
-                    .store(backup, Map.of(before, file), QUIET));
+            assertThrows(NoSuchFileException.class, () -> new BackupTransfer(repository).store(backup, before, QUIET));
             assertEquals(Map.of(), repository.files());
         }
     }
@@ -389,17 +397,13 @@ class DirectoryBackupTest extends DamagedBackupContract {
         }
     }
 
-    /** Otherwise, a power loss could leave a listed backup or a restored server with empty files. */
+    /** Otherwise, a power loss could leave a restored server with empty files. */
     @Test
-    void backupAndRestoreFsyncFilesBeforeRenamingThem() throws IOException {
+    void restoreFsyncsFilesBeforeRenamingThem() throws IOException {
         Node node = new Node("a", "0123abcd").write("1.seg", "one");
         Files.writeString(node.take().data().resolve("tokens"), "token");
         String id = backUp(node).id();
         PowerCut disk = new PowerCut();
-        BackupTarget target = new DirectoryTarget(disk.at(directory.resolve("fresh")));
-        target.put("backups/list", new byte[1]);
-        target.put("files/file", node.take().directory().resolve("1.seg"));
-        assertEquals(Set.of(), disk.unforced());
         Path data = Files.createDirectory(directory.resolve("new"));
         try (Repository repository = repository()) {
             BackupRestorer.run(repository, repository.read(id), disk.at(data), QUIET);
@@ -410,10 +414,10 @@ class DirectoryBackupTest extends DamagedBackupContract {
 
     @Test
     void missingOrMalformedBackupTargetIsRejected() {
-        BackupException error = assertThrows(BackupException.class, () -> Repository.open(address(), false));
+        BackupException error = assertThrows(BackupException.class, () -> Repositories.open(address(), false));
         assertEquals(Reason.ABSENT, error.reason());
         for (String address : List.of("", "ftp://x/y", "s3://", "s3://user@bucket/x", "s3://bucket?colour=red")) {
-            assertThrows(BackupException.class, () -> Repository.open(address, false), address);
+            assertThrows(BackupException.class, () -> Repositories.open(address, false), address);
         }
     }
 
@@ -421,7 +425,7 @@ class DirectoryBackupTest extends DamagedBackupContract {
     void keydirImageIsNotUploaded() throws IOException {
         Node node = new Node("a", "0123abcd").write("1.seg", "data").write(TableFile.name(7), "old table");
         backUp(node);
-        BackupCreator.Result second = backUp(node.write("2.seg", "more").write(TableFile.name(7), "new table"));
+        NewBackup second = backUp(node.write("2.seg", "more").write(TableFile.name(7), "new table"));
         assertEquals("more".length(), second.bytes());
         assertEquals(Map.of("store/1.seg", "data", "store/2.seg", "more"), restored(second.id()));
     }

@@ -9,9 +9,13 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.BackupException;
+import io.stave.BackupException.Reason;
 import io.stave.Batch;
 import io.stave.TestDepth;
-import io.stave.server.backup.BackupException.Reason;
+import io.stave.backup.repository.BackupVerifier;
+import io.stave.backup.repository.NewBackup;
+import io.stave.backup.repository.Repository;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.Charset;
@@ -116,7 +120,7 @@ class S3BackupTest extends DamagedBackupContract {
         String absent = address().replace("bucket", "other");
         assertEquals(
                 Reason.ABSENT,
-                assertThrows(BackupException.class, () -> Repository.open(absent, true))
+                assertThrows(BackupException.class, () -> Repositories.open(absent, true))
                         .reason());
         server.close();
         assertEquals(Reason.UNREACHABLE, failure());
@@ -136,7 +140,7 @@ class S3BackupTest extends DamagedBackupContract {
         assertThrows(BackupException.class, () -> backUp(node));
         server.fault = request -> 0;
         assertEquals(List.of(), list());
-        BackupCreator.Result next = backUp(node);
+        NewBackup next = backUp(node);
         assertEquals(0, next.files());
         assertEquals("two", restored(next.id()).get("store/2.seg"));
     }
@@ -155,7 +159,7 @@ class S3BackupTest extends DamagedBackupContract {
             AtomicInteger left = new AtomicInteger(last);
             server.fault = request -> left.getAndDecrement() > 0 ? 0 : 403;
             try (Repository repository = repository()) {
-                BackupCreator.Result next = BackupCreator.run(repository, node, Duration.ofHours(1), QUIET);
+                NewBackup next = BackupCreator.run(repository, node, Duration.ofHours(1), QUIET);
                 repository.collectGarbage();
                 whole = true;
                 assertEquals("last " + last, restored(next.id()).get("store/last.seg"));
@@ -207,7 +211,7 @@ class S3BackupTest extends DamagedBackupContract {
                 "[default]\nservices = minio\n[services minio]\ns3 =\n  endpoint_url = " + endpoint)) {
             for (Charset charset : List.of(UTF_8, UTF_16LE)) {
                 aws(config, credentials.getBytes(charset));
-                try (Repository repository = Repository.open("s3://bucket/prefix", true)) {
+                try (Repository repository = Repositories.open("s3://bucket/prefix", true)) {
                     assertEquals(List.of(), repository.list());
                 }
             }
@@ -222,11 +226,11 @@ class S3BackupTest extends DamagedBackupContract {
     @Test
     void unusableAwsConfigFilesAreNamedInTheError() throws IOException {
         aws("", "aws_access_key_id = key\n".getBytes(UTF_8));
-        BackupException error = assertThrows(BackupException.class, () -> Repository.open(address(), true));
+        BackupException error = assertThrows(BackupException.class, () -> Repositories.open(address(), true));
         assertEquals(Reason.REFUSED, error.reason());
         assertTrue(error.getMessage().contains(directory.resolve("credentials") + " (Expected"));
         aws("[profile work]\nregion = eu", "[work]\naws_access_key_id = key\n".getBytes(UTF_8));
-        assertTrue(assertThrows(BackupException.class, () -> Repository.open(address(), true))
+        assertTrue(assertThrows(BackupException.class, () -> Repositories.open(address(), true))
                 .getMessage()
                 .endsWith("; ~/.aws has no profile 'default'"));
     }

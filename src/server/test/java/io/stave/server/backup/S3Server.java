@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.stave.backup.repository.Checksums;
 import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -22,6 +23,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -218,12 +220,13 @@ public final class S3Server implements AutoCloseable {
         byte[] sum = md5.digest();
         String content = header(exchange, "X-amz-content-sha256");
         if (!Base64.getEncoder().encodeToString(sum).equals(header(exchange, "Content-MD5"))
-                || !content.equals("UNSIGNED-PAYLOAD") && !content.equals(Checksums.hex(sha.digest()))) {
+                || !content.equals("UNSIGNED-PAYLOAD")
+                        && !content.equals(HexFormat.of().formatHex(sha.digest()))) {
             Files.delete(temporary);
             throw new S3Error(400, "BadDigest");
         }
         Files.move(temporary, file, StandardCopyOption.REPLACE_EXISTING);
-        return Checksums.hex(sum);
+        return HexFormat.of().formatHex(sum);
     }
 
     private void join(HttpExchange exchange, String key, String upload) throws IOException, S3Error {
@@ -348,7 +351,7 @@ public final class S3Server implements AutoCloseable {
         for (int i = 1; i < 5; i++) {
             key = sign(key, scope[i]);
         }
-        if (!Checksums.hex(sign(key, text)).equals(fields.get("Signature"))) {
+        if (!HexFormat.of().formatHex(sign(key, text)).equals(fields.get("Signature"))) {
             throw new S3Error(403, "SignatureDoesNotMatch");
         }
     }

@@ -9,11 +9,13 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Durability;
+import io.stave.backup.repository.BackupVerifier;
+import io.stave.backup.repository.NewBackup;
+import io.stave.backup.repository.ProgressCallback;
+import io.stave.backup.repository.Repository;
+import io.stave.backup.repository.StoredShard;
 import io.stave.server.backup.BackupRestorer;
-import io.stave.server.backup.BackupVerifier;
-import io.stave.server.backup.ProgressCallback;
-import io.stave.server.backup.Repository;
-import io.stave.server.backup.StoredShard;
+import io.stave.server.backup.Repositories;
 import io.stave.server.cluster.route.ShardMap.Part;
 import io.stave.server.replica.local.StandaloneService;
 import io.stave.server.service.Command;
@@ -141,8 +143,9 @@ class ClusterBackupTest {
         return parts.size() == count && parts.stream().allMatch(part -> part.parent() == 0 && part.into() == 0);
     }
 
-    private io.stave.server.backup.BackupCreator.Result backUpFrom(int node, ProgressCallback progress) {
-        try (Repository repository = Repository.open(directory.resolve("target").toString(), true)) {
+    private NewBackup backUpFrom(int node, ProgressCallback progress) {
+        try (Repository repository =
+                Repositories.open(directory.resolve("target").toString(), true)) {
             return nodes.get(node).backUp(repository, SERVER, Duration.ZERO, progress);
         }
     }
@@ -150,7 +153,8 @@ class ClusterBackupTest {
     /** Restores a backup as a standalone server: first with an interruption, then to completion. */
     private StandaloneService restoreAsServer(String id) throws IOException {
         Path data = directory.resolve("restored-" + id);
-        try (Repository repository = Repository.open(directory.resolve("target").toString(), false)) {
+        try (Repository repository =
+                Repositories.open(directory.resolve("target").toString(), false)) {
             assertEquals(Map.of(), BackupVerifier.run(repository, List.of(id), QUIET));
             assertThrows(
                     CancellationException.class,
@@ -259,7 +263,7 @@ class ClusterBackupTest {
     /** Runs a backup while one of the participating nodes stops, and returns its name. */
     private String backUpWhileANodeStops() throws IOException {
         var unused = backUpFrom(1, QUIET); // The last one may predate the split.
-        io.stave.server.backup.BackupCreator.Result before = backUpFrom(1, QUIET);
+        NewBackup before = backUpFrom(1, QUIET);
         assertTrue(before.bytes() < before.backup().bytes() / 2, "the backup should be incremental");
         String first = name(nodes.get(0)); // It may have stored everything, if its peers had no replica at first.
         String stopped = before.backup().shards().stream()
@@ -271,7 +275,7 @@ class ClusterBackupTest {
                 .findFirst()
                 .orElseThrow();
         int coordinator = stopping == nodes.get(0) ? 1 : 0;
-        io.stave.server.backup.BackupCreator.Result result = backUpFrom(coordinator, (done, total) -> {
+        NewBackup result = backUpFrom(coordinator, (done, total) -> {
             if (nodes.remove(stopping)) {
                 stopping.close();
             }

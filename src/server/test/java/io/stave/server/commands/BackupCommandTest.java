@@ -6,6 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Durability;
+import io.stave.cli.backup.BackupCreateCommand;
+import io.stave.cli.backup.BackupListCommand;
+import io.stave.cli.backup.BackupRestoreCommand;
+import io.stave.cli.backup.BackupVerifyCommand;
+import io.stave.cli.backup.TargetCommand;
 import io.stave.cli.common.CommandException;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.Style;
@@ -56,7 +61,7 @@ class BackupCommandTest {
     @TempDir
     private Path directory;
 
-    private String run(BackupCommand.TargetCommand command, Object... words) throws IOException {
+    private String run(TargetCommand command, Object... words) throws IOException {
         out.reset();
         err.reset();
         String[] arguments = new String[words.length];
@@ -114,7 +119,7 @@ class BackupCommandTest {
         Path data = directory.resolve("d".repeat(200)).resolve("e".repeat(200));
         try (Server server = start(data)) {
             put(server, "world");
-            assertTrue(run(new BackupCommand.Create(terminal), directory.resolve("target"), "--data", data)
+            assertTrue(run(new BackupCreateCommand(terminal), directory.resolve("target"), "--data", data)
                     .contains("Created backup "));
         }
     }
@@ -122,7 +127,7 @@ class BackupCommandTest {
     @Test
     void backupRetentionPeriodIsDisplayedWithoutRounding() {
         String output = List.of("20s", "90m", "1d", "36h", "7d").stream()
-                .map(time -> BackupCommand.ListAll.kept(OptionValues.time("--keep", time)))
+                .map(time -> BackupListCommand.kept(OptionValues.time("--keep", time)))
                 .toList()
                 .toString();
         assertEquals("[20 s, 90 min, 24 h, 36 h, 7 days]", output);
@@ -134,52 +139,52 @@ class BackupCommandTest {
         Path data = directory.resolve("data");
         try (Server server = start(data)) {
             put(server, "one");
-            run(new BackupCommand.Create(terminal), target, "--data", data);
+            run(new BackupCreateCommand(terminal), target, "--data", data);
             put(server, "two");
-            run(new BackupCommand.Create(terminal), target, "--data", data);
+            run(new BackupCreateCommand(terminal), target, "--data", data);
         }
-        String[] lines = run(new BackupCommand.ListAll(terminal), target).split("\n");
+        String[] lines = run(new BackupListCommand(terminal), target).split("\n");
         assertEquals(3, lines.length);
         Path first = directory.resolve("first");
-        run(new BackupCommand.Restore(terminal), target, lines[1].split(" ")[0], "--data", first);
+        run(new BackupRestoreCommand(terminal), target, lines[1].split(" ")[0], "--data", first);
         try (Server server = start(first)) {
             assertEquals("one", get(server, "/kv/hello"));
         }
         Path second = directory.resolve("second");
-        run(new BackupCommand.Restore(terminal), target, "--data", second);
+        run(new BackupRestoreCommand(terminal), target, "--data", second);
         ClusterBootstrap.create(second, "127.0.0.1:" + NetworkTest.freePort());
         try (Server node = start(second)) {
             await(node, "/readyz", "ready\n"::equals);
             assertEquals("two", get(node, "/kv/hello"));
             put(node, "three");
-            run(new BackupCommand.Create(terminal), target, "--data", second);
+            run(new BackupCreateCommand(terminal), target, "--data", second);
             splitIntoTwoShards(second);
             put(node, "four");
-            run(new BackupCommand.Create(terminal), target, "--data", second);
+            run(new BackupCreateCommand(terminal), target, "--data", second);
         }
-        String[] all = run(new BackupCommand.ListAll(terminal), target).split("\n");
+        String[] all = run(new BackupListCommand(terminal), target).split("\n");
         assertTrue(all[4].contains("2 shards"), all[4]);
         Path spread = directory.resolve("spread");
-        run(new BackupCommand.Restore(terminal), target, all[4].split(" ")[0], "--data", spread);
+        run(new BackupRestoreCommand(terminal), target, all[4].split(" ")[0], "--data", spread);
         try (Server server = start(spread)) {
             assertEquals("four", get(server, "/kv/hello"));
         }
-        String last = run(new BackupCommand.Verify(terminal), target).split("\n")[2];
+        String last = run(new BackupVerifyCommand(terminal), target).split("\n")[2];
         assertTrue(last.endsWith("good"), last);
         Path third = directory.resolve("third");
-        run(new BackupCommand.Restore(terminal), target, last.split(" ")[0], "--data", third);
+        run(new BackupRestoreCommand(terminal), target, last.split(" ")[0], "--data", third);
         try (Server server = start(third)) {
             assertEquals("three", get(server, "/kv/hello"));
         }
     }
 
     private String create(Path data, Path target) throws IOException {
-        return run(new BackupCommand.Create(terminal), target, "--data", data, "--keep", "1h");
+        return run(new BackupCreateCommand(terminal), target, "--data", data, "--keep", "1h");
     }
 
     private void assertRestores(Path target, String value) throws IOException {
-        run(new BackupCommand.Verify(terminal), target);
-        run(new BackupCommand.Restore(terminal), target, "--data", directory.resolve("restored"));
+        run(new BackupVerifyCommand(terminal), target);
+        run(new BackupRestoreCommand(terminal), target, "--data", directory.resolve("restored"));
         try (Server server = start(directory.resolve("restored"))) {
             assertEquals(value, get(server, "/kv/hello"));
         }
@@ -237,7 +242,7 @@ class BackupCommandTest {
             create(data, target);
             assertFalse(err.toString().contains(before), err.toString());
         }
-        String oldest = run(new BackupCommand.ListAll(terminal), target).split("\n")[1];
+        String oldest = run(new BackupListCommand(terminal), target).split("\n")[1];
         assertTrue(oldest.startsWith(before) && oldest.contains("precedes a lossy repair"), oldest);
     }
 
@@ -248,16 +253,16 @@ class BackupCommandTest {
         Path data = directory.resolve("data");
         try (Server server = start(data)) {
             put(server, "one");
-            run(new BackupCommand.Create(terminal), target, "--data", data);
+            run(new BackupCreateCommand(terminal), target, "--data", data);
         }
         Files.move(data.resolve("store"), directory.resolve("lost"));
-        run(new BackupCommand.Restore(terminal), target, "--data", data);
+        run(new BackupRestoreCommand(terminal), target, "--data", data);
         try (Server server = start(data)) {
             put(server, "two");
-            run(new BackupCommand.Create(terminal), target, "--data", data);
+            run(new BackupCreateCommand(terminal), target, "--data", data);
         }
         Path last = directory.resolve("last");
-        run(new BackupCommand.Restore(terminal), target, "--data", last);
+        run(new BackupRestoreCommand(terminal), target, "--data", last);
         try (Server server = start(last)) {
             assertEquals("two", get(server, "/kv/hello"));
         }
@@ -279,7 +284,7 @@ class BackupCommandTest {
         try (Server server = start(data)) {
             server.startBackups(plan);
             await(server, "/api/v1/status", status -> status.contains("Is its disk mounted?"));
-            run(new BackupCommand.Create(terminal), target, "--data", data);
+            run(new BackupCreateCommand(terminal), target, "--data", data);
         }
     }
 
@@ -318,7 +323,7 @@ class BackupCommandTest {
     void backupRequiresARunningServer() {
         CommandException error = assertThrows(
                 CommandException.class,
-                () -> run(new BackupCommand.Create(terminal), directory.resolve("target"), "--data", directory));
+                () -> run(new BackupCreateCommand(terminal), directory.resolve("target"), "--data", directory));
         assertTrue(error.getMessage().contains("--data"), error.getMessage());
     }
 }

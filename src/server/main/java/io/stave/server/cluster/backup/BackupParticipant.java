@@ -1,10 +1,11 @@
 package io.stave.server.cluster.backup;
 
-import io.stave.server.backup.BackupException;
-import io.stave.server.backup.Repository;
+import io.stave.BackupException;
+import io.stave.backup.repository.Repository;
+import io.stave.backup.repository.StoredShard;
+import io.stave.server.backup.Repositories;
 import io.stave.server.backup.ShardUpload;
 import io.stave.server.backup.ShardUpload.Stored;
-import io.stave.server.backup.StoredShard;
 import io.stave.server.cluster.backup.BackupProtocol.ShareRequest;
 import io.stave.server.cluster.backup.BackupProtocol.ShareStatus;
 import io.stave.server.cluster.backup.BackupProtocol.Step;
@@ -204,7 +205,7 @@ public final class BackupParticipant implements AutoCloseable {
                 await();
             }
             advanceTo(Step.STORING);
-            try (Repository repository = Repository.open(target(), false)) {
+            try (Repository repository = Repositories.open(target(), false)) {
                 ShardUpload upload = ShardUpload.store(
                         repository, server, node, copies, BackupParticipant.this::recheck, this::progress);
                 try {

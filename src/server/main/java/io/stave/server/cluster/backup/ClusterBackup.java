@@ -1,12 +1,12 @@
 package io.stave.server.cluster.backup;
 
 import com.alipay.sofa.jraft.util.Endpoint;
-import io.stave.server.backup.Backup;
-import io.stave.server.backup.BackupCreator;
-import io.stave.server.backup.BackupException;
-import io.stave.server.backup.BackupException.Reason;
-import io.stave.server.backup.ProgressCallback;
-import io.stave.server.backup.Repository;
+import io.stave.BackupException;
+import io.stave.BackupException.Reason;
+import io.stave.backup.repository.Backup;
+import io.stave.backup.repository.NewBackup;
+import io.stave.backup.repository.ProgressCallback;
+import io.stave.backup.repository.Repository;
 import io.stave.server.backup.ShardUpload;
 import io.stave.server.backup.ShardUpload.Stored;
 import io.stave.server.cluster.backup.BackupProtocol.ShareRequest;
@@ -93,7 +93,7 @@ public final class ClusterBackup {
      * @param data this server's data directory
      * @throws BackupException on failure
      */
-    public BackupCreator.Result run(Path data, Duration keep) {
+    public NewBackup run(Path data, Duration keep) {
         Map<Integer, String> before = lastNodes();
         long pause = INITIAL_BACKOFF_MILLIS;
         for (int attempt = 1; ; attempt++) {
@@ -175,8 +175,7 @@ public final class ClusterBackup {
                         .toList();
     }
 
-    private BackupCreator.Result attempt(Map<Endpoint, List<Integer>> plan, Path data, Duration keep)
-            throws IOException {
+    private NewBackup attempt(Map<Endpoint, List<Integer>> plan, Path data, Duration keep) throws IOException {
         Instant time = Instant.ofEpochMilli(members.now());
         String run = String.format("%016x", ThreadLocalRandom.current().nextLong());
         try {

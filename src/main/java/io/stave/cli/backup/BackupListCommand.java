@@ -1,0 +1,82 @@
+package io.stave.cli.backup;
+
+import io.stave.backup.repository.Backup;
+import io.stave.backup.repository.Repository;
+import io.stave.backup.repository.Retention;
+import io.stave.cli.terminal.ExitCode;
+import io.stave.cli.terminal.ProgressReporter;
+import io.stave.cli.terminal.Terminal;
+import io.stave.cli.terminal.Text;
+import io.stave.cli.terminal.TextTable;
+import io.stave.cli.terminal.Units;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import picocli.CommandLine.Command;
+
+/** {@code stave backup list}. */
+@Command(name = "list", header = "List the backups: name, time, size and version.")
+public final class BackupListCommand extends TargetCommand {
+
+    public BackupListCommand(Terminal terminal) {
+        super(terminal);
+    }
+
+    @Override
+    int run(ProgressReporter progress) throws IOException {
+        try (Repository repository = open(false)) {
+            List<String> ids = repository.list();
+            Map<String, String[]> rows = new ConcurrentSkipListMap<>();
+            AtomicBoolean repaired = new AtomicBoolean();
+            Set<String> damaged = repository.readEach(ids, (id, backup) -> {
+                rows.put(id, row(id, backup));
+                if (backup.followsLossyRepair()) {
+                    repaired.set(true);
+                }
+            });
+            if (repaired.get()) {
+                Retention.keptBeforeRepairs(repository).stream()
+                        .map(rows::get)
+                        .filter(Objects::nonNull)
+                        .forEach(row -> row[row.length - 1] = "until deleted: precedes a lossy repair");
+            }
+            damaged.forEach(id -> rows.put(id, new String[] {id, "damaged", "", "", "", ""}));
+            TextTable table = new TextTable("BACKUP", "TIME", ">SIZE", ">VERSION", "OF", "KEPT");
+            rows.values().forEach(table::row);
+            if (!table.isEmpty()) {
+                table.lines(terminal.outStyle()).forEach(this::print);
+            }
+            return ExitCode.OK;
+        }
+    }
+
+    private static String[] row(String id, Backup backup) {
+        return new String[] {
+            id,
+            backup.time().toString().replaceFirst("\\..*", "Z"),
+            Units.bytes(backup.bytes()),
+            Units.count(backup.version()),
+            backup.shards().isEmpty()
+                    ? (backup.isOfStore() ? "store " : "") + Text.safe(backup.node())
+                    : Units.counted(backup.shards().size(), "shard"),
+            kept(backup.keep())
+        };
+    }
+
+    /** Formats the retention period in the largest unit that represents it exactly. */
+    public static String kept(Duration keep) {
+        long seconds = keep.toSeconds();
+        if (keep.isZero()) {
+            return "until deleted";
+        }
+        if (seconds % 3600 == 0) {
+            return seconds % 86_400 == 0 && seconds > 86_400 ? seconds / 86_400 + " days" : seconds / 3600 + " h";
+        }
+        return seconds % 60 == 0 ? seconds / 60 + " min" : seconds + " s";
+    }
+}

@@ -1,0 +1,188 @@
+package io.stave.cli.commands;
+
+import io.stave.cli.common.ByteEncoding;
+import io.stave.cli.common.KeySpaces;
+import io.stave.cli.terminal.ReportPrinter;
+import io.stave.cli.terminal.Style;
+import io.stave.cli.terminal.Text;
+import io.stave.cli.terminal.Units;
+import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.io.DesktopFiles;
+import io.stave.engine.repair.Damage;
+import io.stave.engine.repair.Repair;
+import java.io.File;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+
+/** Prints the {@link RepairFindings} for an operator. */
+public final class RepairPrinter {
+
+    static final int MAX_KEYS_SHOWN = 50;
+
+    private final ReportPrinter printer;
+    private final ByteEncoding form;
+
+    public RepairPrinter(ReportPrinter printer, ByteEncoding form) {
+        this.printer = printer;
+        this.form = form;
+    }
+
+    /** Prints the result of a restore with {@code --salvage}. */
+    public void showSalvage(RepairFindings found) {
+        if (!found.isEmpty()) {
+            show(found);
+            return;
+        }
+        Style style = printer.style();
+        printer.line(style.good(style.tick()) + " nothing is damaged: " + Text.safe(found.store()) + " has all "
+                + Units.counted(Objects.requireNonNull(found.keys()), "key"));
+    }
+
+    void show(RepairFindings found) {
+        Style style = printer.style();
+        if (found.isEmpty()) {
+            printer.line(style.good(style.tick())
+                    + " nothing to repair: the MANIFEST and all segments and blobs are intact");
+            return;
+        }
+        if (found.manifest() != null) {
+            found.manifest().show(printer, form);
+        }
+        if (!found.hints().isEmpty()) {
+            printer.heading("damaged hints");
+            found.hints().forEach(hint -> printer.line("rebuild", hint));
+        }
+        if (!found.tables().isEmpty()) {
+            printer.heading("unusable tables of the keydir image");
+            found.tables().forEach(table -> printer.line("delete", table));
+        }
+        for (RepairFindings.Segment segment : found.segments()) {
+            printer.heading(segment.file());
+            printer.line("damage", Text.safe(segment.reason()));
+            printer.line("kept", Units.counted(segment.kept(), "record"));
+            for (Damage.Range lost : segment.lost()) {
+                printer.line("lost", bytes(lost));
+            }
+            if (segment.cut() != null) {
+                printer.line(
+                        "cut off",
+                        bytes(segment.cut())
+                                + ": torn tail, never known to be durable; opening the store also truncates it");
+            }
+            keys(segment);
+        }
+        if (!found.restored().isEmpty()) {
+            printer.heading("taken from backups");
+            found.restored().forEach(this::restored);
+        }
+        if (!found.blobs().isEmpty()) {
+            printer.heading("missing or damaged blobs");
+            printer.line(
+                    "The values of these keys are in files that are missing or damaged, so the repair deletes the keys.");
+            ReportedKey.show(found.blobs(), printer, form);
+        }
+        if (!found.unconfirmed().isEmpty()) {
+            printer.heading("unconfirmed keys");
+            printer.line("These keys are kept, but may have been deleted: not all later writes are in the files.");
+            printer.line("If they come from a backup, also check their values.");
+            ReportedKey.show(found.unconfirmed(), printer, form);
+        }
+        if (!found.mayHaveHeldDrops().isEmpty()) {
+            printer.heading("possibly lost drops");
+            printer.line("The lost bytes of these segments may have held a drop, which no hint lists.");
+            printer.line("If the application drops key spaces or ranges, check that they are still gone.");
+            found.mayHaveHeldDrops().forEach(segment -> printer.line("segment", segment));
+        }
+        printer.heading(found.done() ? "repaired" : "a repair would do this; nothing was changed");
+        printer.line("lost in total", total(found));
+        String quarantine = Text.safe(found.store()) + "/" + Repair.QUARANTINE;
+        if (found.keys() != null) {
+            printer.line(style.good(style.tick()) + " the store is writable again, with "
+                    + Units.counted(found.keys(), "key")
+                    + (usesQuarantine(found) ? "; the damaged files are in " + quarantine : ""));
+            if (found.lostKeys() > 0) {
+                printer.line(
+                        "A backup may have older values of the lost keys. The last backup from before this repair is"
+                                + " kept until you delete it; a checkpoint keeps it in a subdirectory 'before-repair-N'.");
+            }
+        } else if (usesQuarantine(found)) {
+            printer.line("the damaged files would be copied to " + quarantine);
+        }
+    }
+
+    private void restored(RepairFindings.Restored taken) {
+        String source = printer.style().dim("  " + Text.safe(taken.backup()));
+        Long records = taken.records();
+        printer.line(
+                records == null ? "mended" : "recovered",
+                (records == null ? "" : Units.counted(records, "record") + " from ") + taken.file() + source);
+    }
+
+    /** Rebuilding a missing MANIFEST usually sets no file aside. */
+    private static boolean usesQuarantine(RepairFindings found) {
+        RebuiltManifest manifest = found.manifest();
+        if (found.done()) {
+            File[] kept = Path.of(found.store())
+                    .resolve(Repair.QUARANTINE)
+                    .toFile()
+                    .listFiles(file -> !DesktopFiles.matches(file.toPath()));
+            boolean changed = !found.segments().isEmpty()
+                    || manifest != null
+                    || !found.restored().isEmpty()
+                    || !found.blobs().isEmpty();
+            return changed && kept != null && kept.length > 0;
+        }
+        return !found.segments().isEmpty()
+                || (manifest != null
+                        && (Files.exists(Path.of(found.store()).resolve(ManifestFile.NAME))
+                                || !manifest.leftovers().isEmpty()));
+    }
+
+    private static String total(RepairFindings found) {
+        String total = Units.counted(found.lostKeys(), "key");
+        long unlisted = found.segments().stream()
+                .filter(segment -> segment.records() == null)
+                .count();
+        unlisted += found.manifest() == null ? 0 : found.manifest().missingSegments();
+        if (unlisted > 0) {
+            total += ", and unknown keys in " + Units.counted(unlisted, "segment");
+        }
+        if (!found.mayHaveHeldDrops().isEmpty()) {
+            total += "; dropped keys may be back";
+        }
+        boolean warned =
+                found.manifest() != null && !found.manifest().warnings().isEmpty();
+        return warned ? total + "; see also the warnings above" : total;
+    }
+
+    private static String bytes(Damage.Range range) {
+        return "bytes " + Units.count(range.from()) + " to " + Units.count(range.to()) + ", "
+                + Units.bytes(range.to() - range.from());
+    }
+
+    private void keys(RepairFindings.Segment segment) {
+        List<RepairFindings.Key> keys = segment.records();
+        if (keys == null) {
+            printer.line("keys", "unknown (no hint lists them); older or deleted values may reappear");
+            return;
+        }
+        for (RepairFindings.Key key : keys.subList(0, Math.min(MAX_KEYS_SHOWN, keys.size()))) {
+            printer.line(
+                    key.tombstone() ? "restored" : "lost key",
+                    KeySpaces.readable(key.key(), form)
+                            + printer.style()
+                                    .dim("  version " + key.version()
+                                            + (key.tombstone()
+                                                    ? ", a tombstone: the deletion holds"
+                                                    : ": lost, unless it was overwritten since")));
+        }
+        if (keys.size() > MAX_KEYS_SHOWN) {
+            printer.line("", "and " + Units.count(keys.size() - MAX_KEYS_SHOWN) + " more: --json lists them all");
+        }
+        if (keys.isEmpty() && !segment.lost().isEmpty()) {
+            printer.line("keys", "none: the lost records had been overwritten, deleted, dropped or copied");
+        }
+    }
+}

@@ -1,0 +1,47 @@
+package io.stave.engine.repair;
+
+import io.stave.CorruptionException;
+import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.io.StoreDirectory;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A backup or a checkpoint from which a repair may take what the store has lost. Any of its files may be damaged, and
+ * it may be that of another store.
+ *
+ * @param name identifies it to the operator
+ */
+public record Generation(String name, StoreDirectory files) {
+
+    /** Returns null if it is damaged or missing. */
+    @Nullable
+    Manifest manifest() throws IOException {
+        try {
+            return ManifestFile.read(files);
+        } catch (CorruptionException | NoSuchFileException e) {
+            return null;
+        }
+    }
+
+    /** Without a MANIFEST, the segments are found by their headers, and may hold any sequence. */
+    List<ListedSegment> segments(@Nullable Manifest manifest) throws IOException {
+        if (manifest != null) {
+            return manifest.segments();
+        }
+        return SegmentDiscovery.of(files).segments().values().stream()
+                .map(found -> ListedSegment.active(found.storeId(), found.id(), 0))
+                .toList();
+    }
+
+    /** Whether a checkpoint was taken of this very store. */
+    static boolean isOf(Manifest store, @Nullable Manifest checkpoint) {
+        return checkpoint != null
+                && (checkpoint.origins().indexOf(store.storeId()) == 0
+                        || checkpoint.storeId().equals(store.storeId()));
+    }
+}

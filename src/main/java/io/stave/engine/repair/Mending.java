@@ -1,0 +1,94 @@
+package io.stave.engine.repair;
+
+import io.stave.CorruptionException;
+import io.stave.engine.format.blob.BlobFile;
+import io.stave.engine.format.blob.BlobReference;
+import io.stave.engine.io.FileHeader;
+import io.stave.engine.io.ReadableFile;
+import io.stave.engine.io.StoreDirectory;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Plans a repair that takes from backups what the store has lost, and keeps all newer writes. Read-only.
+ *
+ * <ol>
+ *   <li>A segment that a backup has too is made whole ({@link SegmentCopies}). That is exact, even without a hint.
+ *   <li>Any other lost record is searched for by its sequence ({@link BackupRecords}), since merges move records.
+ *   <li>A blob is replaced by its copy.
+ * </ol>
+ */
+final class Mending {
+
+    /** Plans a repair without backups. */
+    interface Inspection {
+        RepairPlan plan(StoreDirectory directory) throws IOException;
+    }
+
+    private Mending() {}
+
+    /** {@code generations} are searched in order, and only as far as something is missing. */
+    static RepairPlan plan(StoreDirectory store, Inspection inspection, Iterable<Generation> generations)
+            throws IOException {
+        RepairPlan plan = inspection.plan(store);
+        MendedFiles files = new MendedFiles(store);
+        if (plan.changesSegments()) {
+            SegmentCopies.ofDamaged(store, plan, generations).forEach(files::replace);
+            plan = files.copies().isEmpty() ? plan : inspection.plan(files);
+            plan = plan.rebuild() == null ? plan : withAbsentSegments(files, plan, inspection, generations);
+            RepairPlan supplied = BackupRecords.supply(files, plan, generations);
+            plan = supplied == null ? plan : supplied.with(Losses.find(files, supplied, Set.of()));
+        }
+        findBlobs(store, plan.losses(), generations, files);
+        return plan.with(plan.losses().without(files::hasCopyOf)).withCopies(files.copies());
+    }
+
+    private static RepairPlan withAbsentSegments(
+            MendedFiles files, RepairPlan plan, Inspection inspection, Iterable<Generation> generations)
+            throws IOException {
+        List<Copy> absent = SegmentCopies.ofAbsent(files, plan, generations);
+        absent.forEach(files::replace);
+        try {
+            return absent.isEmpty() ? plan : inspection.plan(files);
+        } catch (CorruptionException e) {
+            absent.forEach(files::remove); // the store was rolled back, and has gone another way
+            return plan;
+        }
+    }
+
+    private static void findBlobs(
+            StoreDirectory store, Losses losses, Iterable<Generation> generations, MendedFiles files)
+            throws IOException {
+        List<BlobReference> wanted = losses.references();
+        for (var each = generations.iterator(); !wanted.isEmpty() && each.hasNext(); ) {
+            Generation generation = each.next();
+            for (BlobReference blob : wanted) {
+                Copy copy = new Copy(
+                        blob.file(),
+                        generation.name(),
+                        () -> generation.files().open(blob.file()),
+                        directory -> BlobFile.verify(directory, blob, () -> {}));
+                // Forks reuse ids, and checksums alone do not tell all values apart.
+                ByteBuffer header = header(store, blob);
+                if ((header == null || header.equals(header(generation.files(), blob))) && copy.isIntact(store)) {
+                    files.replace(copy);
+                }
+            }
+            wanted = wanted.stream()
+                    .filter(blob -> !files.hasCopyOf(blob.file()))
+                    .toList();
+        }
+    }
+
+    private static @Nullable ByteBuffer header(StoreDirectory directory, BlobReference blob) throws IOException {
+        try (ReadableFile file = directory.open(blob.file())) {
+            return FileHeader.read(file, BlobFile.MAGIC, BlobFile.VERSION);
+        } catch (CorruptionException | NoSuchFileException e) {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,206 @@
+package io.stave.engine.repair;
+
+import io.stave.CorruptionException;
+import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.format.manifest.Stamp;
+import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.FileHeader;
+import io.stave.engine.io.FileView;
+import io.stave.engine.io.ReadableFile;
+import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.segments.ManifestEditor;
+import io.stave.engine.segments.SegmentIdentity;
+import io.stave.engine.segments.SegmentVerifier;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds a store's segments in its backups. A name proves nothing, since forks reuse it (I21): the digest of a sealed
+ * segment decides, or else the nonce in the header. Read-only.
+ */
+final class SegmentCopies {
+
+    private SegmentCopies() {}
+
+    /** Returns copies of those damaged segments that a backup can make whole. */
+    static List<Copy> ofDamaged(StoreDirectory store, RepairPlan plan, Iterable<Generation> generations)
+            throws IOException {
+        List<Damage> wanted = new ArrayList<>(plan.damages());
+        wanted.removeIf(damage -> damage.isDependent() || damage.isCollateral());
+        List<Copy> copies = new ArrayList<>();
+        for (var each = generations.iterator(); !wanted.isEmpty() && each.hasNext(); ) {
+            Generation generation = each.next();
+            for (var damages = wanted.iterator(); damages.hasNext(); ) {
+                Copy copy = find(store, plan.manifest(), damages.next(), generation);
+                if (copy != null) {
+                    copies.add(copy);
+                    damages.remove();
+                }
+            }
+        }
+        return copies;
+    }
+
+    private static @Nullable Copy find(StoreDirectory store, Manifest manifest, Damage damage, Generation generation)
+            throws IOException {
+        String name = damage.file();
+        ListedSegment listed = damage.segment();
+        ByteBuffer own = header(store, name);
+        ByteBuffer other = header(generation.files(), name);
+        if (!generation.files().exists(name) || (own != null && other != null && !own.equals(other))) {
+            return null;
+        }
+        List<Damage.Range> ranges = new ArrayList<>(damage.lost());
+        if (own == null) {
+            ranges.add(new Damage.Range(0, SegmentHeader.LENGTH));
+        }
+        // The copy may be damaged elsewhere, or date from when the segment was shorter.
+        List<Copy.Content> candidates = new ArrayList<>();
+        if (store.exists(name) && !ranges.isEmpty()) {
+            candidates.add(() -> patched(store, generation.files(), name, ranges));
+        }
+        Copy.Check check;
+        if (listed.isSealed() && listed.digest() != 0) {
+            candidates.add(() -> generation.files().open(name));
+            check = directory -> SegmentVerifier.scan(directory, listed, record -> {});
+        } else if (other != null
+                && (own != null
+                        || Stamp.isConfirmed(listed.stamp())
+                        || Generation.isOf(manifest, generation.manifest()))) {
+            check = directory -> verifyWithoutDigest(directory, manifest, damage);
+        } else {
+            return null;
+        }
+        for (Copy.Content content : candidates) {
+            Copy copy = new Copy(name, generation.name(), content, check);
+            if (copy.isIntact(store)) {
+                return ranges.isEmpty() && isIntact(store, copy) ? null : copy;
+            }
+        }
+        return null;
+    }
+
+    /** A segment may be in the plan only because it was once damaged, or repeats records. */
+    private static boolean isIntact(StoreDirectory store, Copy copy) throws IOException {
+        return new Copy(copy.file(), "", () -> store.open(copy.file()), copy.check()).isIntact(store);
+    }
+
+    private static void verifyWithoutDigest(StoreDirectory directory, Manifest manifest, Damage damage)
+            throws IOException {
+        try (ReadableFile file = directory.open(damage.file())) {
+            SegmentIdentity.header(file, damage.segment());
+        }
+        Salvage salvage = new Salvage(directory, manifest.sequenceCeiling(), damage.segment(), damage.end());
+        salvage.walk(record -> {});
+        if (!salvage.lost().isEmpty()) {
+            throw new CorruptionException(damage.file(), salvage.lost().get(0).from(), "a record", "none");
+        }
+    }
+
+    private static @Nullable ByteBuffer header(StoreDirectory directory, String name) throws IOException {
+        try (ReadableFile file = directory.open(name)) {
+            return FileHeader.read(file, SegmentHeader.MAGIC, SegmentHeader.VERSION);
+        } catch (CorruptionException | NoSuchFileException e) {
+            return null;
+        }
+    }
+
+    /** Opens the store's file with these ranges taken from the copy, which must have them. */
+    private static ReadableFile patched(
+            StoreDirectory store, StoreDirectory backup, String name, List<Damage.Range> ranges) throws IOException {
+        long end = ranges.stream().mapToLong(Damage.Range::to).max().orElseThrow();
+        ReadableFile copy = backup.open(name);
+        try {
+            if (copy.length() < end) {
+                throw new CorruptionException(name, copy.length(), end + " bytes", "a shorter file");
+            }
+            ReadableFile own = store.open(name);
+            FileView.Source source = (target, position) -> {
+                int count = target.remaining();
+                ByteBuffer bytes = target.slice();
+                own.read(bytes, position);
+                for (Damage.Range range : ranges) {
+                    long from = Math.max(range.from(), position);
+                    long to = Math.min(range.to(), position + count);
+                    if (from < to) {
+                        copy.read(bytes.clear().slice((int) (from - position), (int) (to - from)), from);
+                    }
+                }
+                target.position(target.limit());
+                return count;
+            };
+            return new FileView(name, Math.max(own.length(), end), source, () -> {
+                try (copy) {
+                    own.close();
+                }
+            });
+        } catch (IOException | RuntimeException e) {
+            copy.close();
+            throw e;
+        }
+    }
+
+    /**
+     * For a store without a MANIFEST, returns the segments of its newest backup that it lacks, although no merge can
+     * have replaced them.
+     */
+    static List<Copy> ofAbsent(StoreDirectory store, RepairPlan plan, Iterable<Generation> generations)
+            throws IOException {
+        for (Generation generation : generations) {
+            Manifest manifest = generation.manifest();
+            if (manifest != null
+                    && Generation.isOf(plan.manifest(), manifest)
+                    && !hasDiverged(store, generation, manifest)) {
+                Manifest merged = SegmentDiscovery.of(store).withNewestList().merged();
+                List<Copy> copies = new ArrayList<>();
+                for (ListedSegment listed : manifest.segments()) {
+                    String name = SegmentNames.segment(listed.id());
+                    if (!store.exists(name) && isNeeded(listed, plan, merged)) {
+                        Copy.Content content = () -> generation.files().open(name);
+                        Copy copy = new Copy(
+                                name,
+                                generation.name(),
+                                content,
+                                directory -> SegmentVerifier.scan(directory, listed, record -> {}));
+                        if (copy.isIntact(store)) {
+                            copies.add(copy);
+                        }
+                    }
+                }
+                return copies;
+            }
+        }
+        return List.of();
+    }
+
+    private static boolean hasDiverged(StoreDirectory store, Generation generation, Manifest manifest)
+            throws IOException {
+        for (ListedSegment listed : manifest.segments()) {
+            String name = SegmentNames.segment(listed.id());
+            ByteBuffer own = header(store, name);
+            ByteBuffer other = own == null ? null : header(generation.files(), name);
+            if (other != null && !other.equals(own)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static boolean isNeeded(ListedSegment absent, RepairPlan plan, @Nullable Manifest merged) {
+        if (plan.damages().stream().anyMatch(damage -> damage.segment().id() == absent.id())) {
+            return false; // its digest is known, and this copy has another
+        } else if (merged != null) {
+            return merged.segment(absent.id()).isPresent()
+                    || absent.minSequence() > ManifestEditor.lastKnownSequence(merged);
+        }
+        return plan.manifest().segments().stream()
+                .noneMatch(
+                        own -> own.minSequence() <= absent.maxSequence() && absent.minSequence() <= own.maxSequence());
+    }
+}

@@ -1,0 +1,199 @@
+package io.stave.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Stave;
+import io.stave.backup.Shop;
+import io.stave.cli.terminal.ExitCode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** {@code stave backup} for a library's store, {@code repair --from} and {@code --salvage}. */
+class BackupCommandsTest {
+
+    @TempDir
+    private Path root;
+
+    private Path store;
+    private Path target;
+    private Path restored;
+    private Map<Integer, String> content;
+
+    @BeforeEach
+    void backUpMonday() {
+        store = root.resolve("store");
+        target = root.resolve("backups");
+        restored = root.resolve("restored");
+        content = Shop.write(store, "monday", 0, Shop.KEYS);
+        backUp();
+    }
+
+    private static String run(int code, Object... words) {
+        CommandResult result = CommandResult.of(words);
+        assertEquals(code, result.code(), result::toString);
+        return result.out() + result.err();
+    }
+
+    private static void assertMentions(String output, String... parts) {
+        for (String part : parts) {
+            assertTrue(output.contains(part), output);
+        }
+    }
+
+    private void backUp() {
+        run(ExitCode.OK, "backup", "create", "--store", store, target);
+    }
+
+    private void merge() {
+        try (Stave open = Stave.open(store, Shop.OPTIONS)) {
+            open.merge();
+        }
+    }
+
+    @Test
+    void openStoreIsBackedUpListedVerifiedAndRestored() {
+        try (Stave open = Stave.open(store, Shop.OPTIONS)) {
+            Shop.write(open, "tuesday", 0, 20);
+            backUp();
+            run(ExitCode.OK, "backup", "verify", target);
+            run(ExitCode.OK, "backup", "restore", "--store", restored, target);
+            assertEquals(Shop.content(open), Shop.content(restored));
+        }
+        String oldest =
+                run(ExitCode.OK, "backup", "list", target).split("\n", -1)[1].split(" ", -1)[0];
+        run(ExitCode.OK, "backup", "restore", "--store", root.resolve("monday"), target, oldest);
+        assertEquals(content, Shop.content(root.resolve("monday")));
+    }
+
+    @Test
+    void mistakesAreNamed() {
+        assertMentions(run(ExitCode.USAGE, "backup", "create", "--store", restored, target), "does not exist");
+        assertMentions(run(ExitCode.USAGE, "backup", "create", "--store", target, store), target.toString());
+        assertMentions(run(ExitCode.USAGE, "backup", "restore", target), "--store");
+        run(ExitCode.USAGE, "backup", "restore", "--store", store, target);
+        run(ExitCode.USAGE, "repair", "--from", store, store);
+        assertEquals(content, Shop.content(store));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void repairMendsRecordsAndBlobsAndKeepsNewerWrites(boolean merged) throws IOException {
+        content = Shop.write(store, "tuesday", 30, Shop.KEYS);
+        if (merged) {
+            merge();
+        }
+        Shop.damage(store, 5, "monday");
+        Shop.damage(store, 10, "monday");
+        run(ExitCode.CORRUPTION, "repair", "--dry-run", "--from", target, store);
+        assertMentions(run(ExitCode.OK, "repair", "--no-loss", "--from", target, store), "from backups", "0 keys");
+        assertEquals(content, Shop.content(store));
+        run(ExitCode.OK, "verify", store);
+        backUp();
+    }
+
+    @Test
+    void repairSearchesOlderBackups() throws IOException {
+        content = Shop.write(store, "tuesday", 30, Shop.KEYS);
+        merge();
+        backUp();
+        Path older = copyOfFileWith(5);
+        byte[] intact = Files.readAllBytes(older);
+        Shop.damage(target.resolve("files"), 5, "monday");
+        Files.write(older, intact);
+        Shop.damage(store, 5, "monday");
+        run(ExitCode.OK, "repair", "--from", target, store);
+        assertEquals(content, Shop.content(store));
+    }
+
+    /** The segment from before the merge, which still has all of Monday. */
+    private Path copyOfFileWith(int key) throws IOException {
+        try (Stream<Path> files = Files.list(target.resolve("files"))) {
+            for (Path file : files.toList()) {
+                byte[] bytes = Files.readAllBytes(file);
+                if (Shop.find(bytes, key, "monday") >= 0 && Shop.find(bytes, 35, "monday") >= 0) {
+                    return file;
+                }
+            }
+        }
+        throw new AssertionError("no such file");
+    }
+
+    @Test
+    void repairListsWhatNoBackupHasAndNeverRollsAKeyBack() throws IOException {
+        content = Shop.write(store, "tuesday", 30, Shop.KEYS);
+        Shop.damage(store, 35, "tuesday");
+        Shop.damage(store, 40, "tuesday");
+        Map<String, Integer> before = DirectoryContent.of(store);
+        run(ExitCode.CORRUPTION, "repair", "--no-loss", "--from", target, store);
+        assertEquals(before, DirectoryContent.of(store));
+        assertMentions(run(ExitCode.OK, "repair", "--from", target, store), "key 35", "key 40", "2 keys");
+        content.keySet().removeAll(Set.of(35, 40));
+        assertEquals(content, Shop.content(store));
+    }
+
+    @Test
+    void repairTakesNothingFromTheBackupsOfATwin() throws IOException {
+        Path twin = root.resolve("twin");
+        content = Shop.write(twin, "friday", 0, Shop.KEYS);
+        Shop.damage(twin, 5, "friday");
+        Shop.damage(twin, 10, "friday");
+        run(ExitCode.OK, "repair", "--from", target, twin);
+        content.keySet().removeAll(Set.of(5, 10));
+        assertEquals(content, Shop.content(twin));
+    }
+
+    @Test
+    void repairReplacesALostManifestAndSegmentFromACheckpoint() throws IOException {
+        Path checkpoint = root.resolve("checkpoint");
+        run(ExitCode.OK, "checkpoint", "--copy", store, checkpoint);
+        List<Path> old;
+        try (Stream<Path> files = Files.list(store)) {
+            old = files.filter(file -> file.toString().endsWith(".seg")).toList();
+        }
+        content = Shop.write(store, "tuesday", 30, Shop.KEYS);
+        Files.delete(store.resolve("MANIFEST"));
+        Files.delete(old.stream().min(Comparator.naturalOrder()).orElseThrow());
+        run(ExitCode.OK, "repair", "--from", checkpoint, store);
+        assertEquals(content, Shop.content(store));
+    }
+
+    @Test
+    void salvageRestoresEveryIntactRecordOfABackup() throws IOException {
+        Shop.damage(target.resolve("files"), 5, "monday");
+        Shop.damage(target.resolve("files"), 10, "monday");
+        assertMentions(run(ExitCode.CORRUPTION, "backup", "restore", "--store", restored, target), "--salvage");
+        assertMentions(
+                run(ExitCode.CORRUPTION, "backup", "restore", "--salvage", "--store", restored, target),
+                "key 5",
+                "key 10");
+        content.keySet().removeAll(Set.of(5, 10));
+        assertEquals(content, Shop.content(restored));
+        run(ExitCode.OK, "backup", "create", "--store", restored, target);
+    }
+
+    @Test
+    void salvageRestoresEveryIntactRecordOfACheckpoint() throws IOException {
+        Path checkpoint = root.resolve("checkpoint");
+        run(ExitCode.OK, "checkpoint", "--copy", store, checkpoint);
+        run(ExitCode.OK, "restore", "--salvage", checkpoint, root.resolve("intact"));
+        assertEquals(content, Shop.content(root.resolve("intact")));
+        Shop.damage(checkpoint, 5, "monday");
+        Map<String, Integer> before = DirectoryContent.of(checkpoint);
+        assertMentions(run(ExitCode.CORRUPTION, "restore", "--salvage", checkpoint, restored), "key 5");
+        content.remove(5);
+        assertEquals(content, Shop.content(restored));
+        assertEquals(before, DirectoryContent.of(checkpoint));
+    }
+}

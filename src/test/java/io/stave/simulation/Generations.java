@@ -1,0 +1,208 @@
+package io.stave.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.BackupException;
+import io.stave.BackupException.Reason;
+import io.stave.ReadOnlyStave;
+import io.stave.backup.repository.BackupGenerations;
+import io.stave.backup.repository.BackupVerifier;
+import io.stave.backup.repository.DirectoryTarget;
+import io.stave.backup.repository.Repository;
+import io.stave.backup.repository.StoreBackup;
+import io.stave.backup.repository.StoreRestore;
+import io.stave.engine.backup.CheckpointView;
+import io.stave.engine.backup.RunningStore;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.repair.Generation;
+import io.stave.engine.spi.SelectiveCheckpoints;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/** Backups into one repository, which all forks of the store share, and what a repair takes from them. */
+final class Generations {
+
+    private static final int MAX_BACKUPS = 8;
+
+    final SimulatedTree files = new SimulatedTree();
+
+    private final Simulation run;
+
+    /** What each backup holds, by its name. */
+    private final Map<String, Value[]> states = new TreeMap<>();
+
+    /** Whether the repository has a backup of the present store, or the one that it was restored from. */
+    private boolean knowsStore;
+
+    Generations(Simulation run) {
+        this.run = run;
+    }
+
+    private Repository open(ProcessDirectory process) {
+        return Repository.open(new DirectoryTarget(files.access(process)), "backups", true);
+    }
+
+    private ProcessDirectory newProcess() {
+        return run.host.access(new SimulatedDirectory());
+    }
+
+    /** In the writer's process, or in another one while the writer goes on. Either may be killed. */
+    void create(Dice dice) {
+        if (states.size() >= MAX_BACKUPS || !run.repairs.quiesce(false)) {
+            return;
+        }
+        ProcessDirectory process = run.host.newProcess();
+        if (dice.oneIn(4)) {
+            process.dieAfter(dice.upTo(300));
+        }
+        long floor = run.history.lastVersion();
+        AtomicReference<@Nullable String> id = new AtomicReference<>();
+        boolean outside = dice.oneIn(2);
+        run.log("back up" + (outside ? " from another process" : ""));
+        Round round = new Round(run, dice);
+        try {
+            Writes.startConcurrent(run, round, dice);
+            if (dice.oneIn(2)) {
+                round.concurrently(() -> run.tolerating(run.store()::merge));
+            }
+            run.scheduler.sleep(dice.upTo(4 * run.configuration.fsyncNanos()));
+            run.tolerating(() -> id.set(backUp(process, outside)));
+        } finally {
+            round.finish();
+        }
+        run.ledger.make(Check.LEAKS, () -> assertEquals(List.of(), process.held(), "after a backup"));
+        files.cutPower(dice);
+        try (Repository repository = open(newProcess())) {
+            List<String> listed = repository.list();
+            run.ledger.make(Check.GENERATION, () -> {
+                assertTrue(listed.containsAll(states.keySet()), "an earlier backup is gone");
+                assertTrue(id.get() == null || listed.contains(id.get()), "a complete backup is not durable");
+                assertEquals(Map.of(), BackupVerifier.run(repository, listed, (done, total) -> {}));
+            });
+            listed.stream().filter(name -> !states.containsKey(name)).forEach(name -> enter(repository, name, floor));
+        }
+    }
+
+    private @Nullable String backUp(ProcessDirectory process, boolean outside) {
+        try (Repository repository = open(process)) {
+            CheckpointView.Source source =
+                    outside ? RunningStore.of(process) : ((SelectiveCheckpoints) run.host.store()).views();
+            String id = StoreBackup.create(repository, source, Duration.ZERO, (done, total) -> {}, run::log)
+                    .id();
+            run.reachIf(outside, Milestone.BACKUP_FROM_OUTSIDE);
+            return id;
+        } catch (BackupException | IOException e) {
+            run.log(e.toString());
+            String fault = process.isDead() ? "a killed process" : whyRefused(e);
+            run.ledger.failed(Check.NO_EXCEPTION, fault, "no fault explains " + e, e);
+            return null;
+        }
+    }
+
+    private @Nullable String whyRefused(Exception e) {
+        if (!(e instanceof BackupException refusal)) {
+            return null;
+        } else if (refusal.reason() == Reason.FOREIGN) {
+            return knowsStore ? null : "the backups of another fork";
+        }
+        String lost = refusal.reason() == Reason.DAMAGED ? run.host.faults.lostBlob(refusal) : null;
+        return lost != null ? lost : run.host.needsRestart() ? "a store that has stopped" : null;
+    }
+
+    /** A backup holds one state, which has all writes that were acknowledged before it. */
+    private void enter(Repository repository, String id, long floor) {
+        long from = run.millis();
+        Observation seen = read(id, restore(repository, id));
+        long to = run.millis();
+        if (run.host.hasWritesInDoubt()) {
+            repository.delete(id);
+            return;
+        }
+        List<Value[]> possible = new ArrayList<>(run.history.since(floor));
+        Value[] first = possible.get(0);
+        possible.removeIf(state -> !seen.fits(Window.of(state, from, to)));
+        Value[] state = possible.isEmpty() ? first : possible.get(0);
+        run.compare(Check.GENERATION, seen, Window.of(state, from, to));
+        // Several states look alike if their differences have expired, until the clock is set back.
+        if (possible.size() > 1 && run.configuration.expiringPercent() > 0) {
+            repository.delete(id);
+        } else {
+            states.put(id, state);
+            knowsStore = true;
+        }
+    }
+
+    private SimulatedDirectory restore(Repository repository, String id) {
+        SimulatedDirectory restored = new SimulatedDirectory();
+        ProcessDirectory process = run.host.access(restored);
+        try {
+            StoreRestore.run(repository, repository.read(id), process, (done, total) -> {});
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        run.ledger.make(Check.LEAKS, () -> assertEquals(List.of(), process.held(), "after a restore"));
+        return restored.afterCrash(CrashState.syncedOnly());
+    }
+
+    private Observation read(String id, SimulatedDirectory store) {
+        run.log("read the backup " + id);
+        try (ReadOnlyStave copy = run.host.openReadOnly(store)) {
+            return run.reads.all("the backup " + id, copy);
+        }
+    }
+
+    /** Continues on an earlier backup. */
+    void goBack(Dice dice) {
+        if (states.isEmpty()) {
+            create(dice);
+            return;
+        }
+        String id = dice.among(List.copyOf(states.keySet()));
+        run.log("restore " + id);
+        try (Repository repository = open(newProcess())) {
+            SimulatedDirectory restored = restore(repository, id);
+            run.host.close(dice);
+            run.backups.continueOn(restored, states.get(id), dice);
+            knowsStore = true;
+        }
+    }
+
+    void storeReplaced() {
+        knowsStore = false;
+    }
+
+    boolean isEmpty() {
+        return states.isEmpty();
+    }
+
+    /** For a repair. A simulated repository holds no resources. */
+    Iterable<Generation> all() {
+        Repository repository = open(newProcess());
+        return new BackupGenerations(repository, repository.list());
+    }
+
+    /** While any backup holds a live record intact, a repair brings it back. */
+    void checkMended(Value[] repaired) {
+        Value[] before = run.history.current();
+        for (int key = 0; key < before.length; key++) {
+            int index = key;
+            Value value = before[key];
+            if (value != null
+                    && !value.lapsed
+                    && !value.isExpiredAt(Math.max(run.millis(), run.history.latestMillis()))
+                    && states.values().stream().anyMatch(state -> state[index] == value)) {
+                run.ledger.make(Check.MENDED, () -> assertSame(value, repaired[index], "key " + index));
+            }
+        }
+    }
+}
