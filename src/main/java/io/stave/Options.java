@@ -49,6 +49,7 @@ public final class Options {
     private final int blobThreshold;
     private final int blobChunkLength;
     private final Duration uploadLifetime;
+    private final Duration scrubPeriod;
     private final @Nullable Duration keepChanges;
     private final Keydir keydir;
     private final @Nullable Compression compression;
@@ -69,6 +70,7 @@ public final class Options {
         blobThreshold = builder.blobThreshold;
         blobChunkLength = builder.blobChunkLength;
         uploadLifetime = builder.uploadLifetime;
+        scrubPeriod = builder.scrubPeriod;
         keepChanges = builder.keepChanges;
         keydir = builder.keydir;
         compression = builder.compression;
@@ -91,6 +93,7 @@ public final class Options {
         int blobThreshold = Constants.MAX_VALUE_LENGTH;
         int blobChunkLength = (int) (8 * MIB);
         Duration uploadLifetime = Duration.ofDays(7);
+        Duration scrubPeriod = Duration.ofDays(7);
 
         @Nullable
         Duration keepChanges;
@@ -119,6 +122,7 @@ public final class Options {
             blobThreshold = from.blobThreshold;
             blobChunkLength = from.blobChunkLength;
             uploadLifetime = from.uploadLifetime;
+            scrubPeriod = from.scrubPeriod;
             keepChanges = from.keepChanges;
             keydir = from.keydir;
             compression = from.compression;
@@ -501,6 +505,35 @@ public final class Options {
     }
 
     /**
+     * {@return the time that one pass of the background scrub takes, or zero if it is off; default 7 days}
+     *
+     * @since 0.10
+     */
+    public Duration scrubPeriod() {
+        return scrubPeriod;
+    }
+
+    /**
+     * Sets how often the background scrub verifies every sealed segment and blob. It finds damage in data that is
+     * rarely read, and reports it to {@link Stave#health()}, {@link Stats#damage()} and
+     * {@link StoreListener#corrupted}.
+     *
+     * <p>The reads are spread over the period, and bypass the page cache on Linux. The scrub starts one minute after
+     * the open, where the previous process has stopped. A read-only store does not scrub.
+     *
+     * @param period the time for one pass, or zero to turn the scrub off; default 7 days
+     * @return a copy with this setting
+     * @throws IllegalArgumentException if the period is negative
+     * @since 0.10
+     */
+    public Options scrubPeriod(Duration period) {
+        if (period.isNegative()) {
+            throw new IllegalArgumentException("scrubPeriod must not be negative: " + period);
+        }
+        return with(builder -> builder.scrubPeriod = period);
+    }
+
+    /**
      * {@return the tombstone retention for the change feed, or null for the default: one day while the feed is in use}
      */
     public @Nullable Duration keepChanges() {
@@ -550,6 +583,7 @@ public final class Options {
                 && blobThreshold == that.blobThreshold
                 && blobChunkLength == that.blobChunkLength
                 && uploadLifetime.equals(that.uploadLifetime)
+                && scrubPeriod.equals(that.scrubPeriod)
                 && Objects.equals(keepChanges, that.keepChanges)
                 && keydir == that.keydir
                 && compression == that.compression
@@ -573,6 +607,7 @@ public final class Options {
                 blobThreshold,
                 blobChunkLength,
                 uploadLifetime,
+                scrubPeriod,
                 keepChanges,
                 keydir,
                 compression,

@@ -132,7 +132,7 @@ public record Stats(
                 sizes,
                 transactions,
                 unfinishedDrops,
-                new Damage((int) segments.stream().filter(SegmentStats::damaged).count(), 0, 0));
+                new Damage((int) segments.stream().filter(SegmentStats::damaged).count(), 0, 0, 0));
     }
 
     /** Creates the statistics of a store without cached sizes, transactions and drops. */
@@ -208,13 +208,16 @@ public record Stats(
     }
 
     /**
-     * The corruption that reads, merges and checkpoints have found. A file counts until its corrupt records are dead
-     * and merged away, or it has been repaired or replaced. That includes restarts.
+     * The corruption that reads, merges, checkpoints and the scrub have found. A file counts until its corrupt records
+     * are dead and merged away, or it has been repaired or replaced. That includes restarts.
      *
      * @param segments the number of damaged segments
      * @param blobs the number of blobs that are damaged or missing
      * @param found the number of corrupt locations that were passed to {@link StoreListener#corrupted} since the open,
      *     including those that are gone
+     * @param scrubAgeNanos the time since the last complete pass of the
+     *     {@linkplain Options#scrubPeriod(java.time.Duration) scrub}, or until there is one, since the first began.
+     *     Rounded down to whole hours. 0 in a read-only store
      * @since 0.10
      */
     public record Damage(
@@ -229,7 +232,10 @@ public record Stats(
             int blobs,
 
             @Statistic(kind = COUNTER, meter = "damage.found", unit = "locations", help = "Corrupt locations found")
-            long found) {}
+            long found,
+
+            @Statistic(kind = MAX, meter = "scrub.age", unit = NANOS, help = "Time since the last complete scrub")
+            long scrubAgeNanos) {}
 
     /**
      * Memory usage of the range index, which holds the keys of the ranges that are scanned often.

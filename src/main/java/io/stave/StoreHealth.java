@@ -1,5 +1,6 @@
 package io.stave;
 
+import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param disk the free disk space, or null if the store is closed or the operating system does not report it
  * @param problems the current problems, most severe first, each with its cause and remedy; empty if there are none. Not
  *     all of them affect readiness: a corrupt record, for example, affects only its own key
+ * @param scrubAge the time since the last complete pass of the {@linkplain Options#scrubPeriod(Duration) scrub}, or
+ *     null if there has been none or the store is closed; since 0.10
  * @since 0.1
  */
 public record StoreHealth(
@@ -25,11 +28,32 @@ public record StoreHealth(
         boolean writable,
         boolean lastForceSucceeded,
         @Nullable DiskRoom disk,
-        List<String> problems) {
+        List<String> problems,
+        @Nullable Duration scrubAge) {
 
     /** Makes an immutable copy of the list. */
     public StoreHealth {
         problems = List.copyOf(problems);
+    }
+
+    /**
+     * Creates the health of a store that has not been scrubbed.
+     *
+     * @param live see {@link #live()}
+     * @param recovered see {@link #recovered()}
+     * @param writable see {@link #writable()}
+     * @param lastForceSucceeded see {@link #lastForceSucceeded()}
+     * @param disk see {@link #disk()}
+     * @param problems see {@link #problems()}
+     */
+    public StoreHealth(
+            boolean live,
+            boolean recovered,
+            boolean writable,
+            boolean lastForceSucceeded,
+            @Nullable DiskRoom disk,
+            List<String> problems) {
+        this(live, recovered, writable, lastForceSucceeded, disk, problems, null);
     }
 
     /** {@return whether free space is known to be {@link DiskRoom.Level#AMPLE}, so that writes are not restricted} */

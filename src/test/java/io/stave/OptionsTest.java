@@ -83,6 +83,7 @@ class OptionsTest {
                 options.asyncBytes(65_536),
                 options.createIfMissing(false),
                 options.warmUp(false),
+                options.scrubPeriod(Duration.ZERO),
                 options.recoveryProgress((phase, done, total) -> {}),
                 options.clock(InstantSource.fixed(Instant.EPOCH)),
                 options.snapshotBytes(65_536),

@@ -3,6 +3,7 @@ package io.stave.engine;
 import io.stave.engine.backup.Checkpoints;
 import io.stave.engine.common.Worker;
 import io.stave.engine.damage.DamageMonitor;
+import io.stave.engine.damage.Scrubber;
 import io.stave.engine.image.ImageSaver;
 import io.stave.engine.image.TableWriter;
 import io.stave.engine.log.HintCheck;
@@ -35,6 +36,7 @@ public final class Maintenance {
     final CatchUp catchUp;
     final ImageSaver imageSaver;
     final DamageMonitor damage;
+    final Scrubber scrubber;
     final Checkpoints checkpoints;
     final HintCheck hintCheck;
 
@@ -70,6 +72,7 @@ public final class Maintenance {
         this.backgroundMerge = new BackgroundMerge(
                 storage, merger, inputs, writes.controller, () -> Math.min(sweep(), compression.recheckNanos()));
         this.damage = new DamageMonitor(storage, merger, backgroundMerge);
+        this.scrubber = new Scrubber(storage);
         this.checkpoints = new Checkpoints(storage, writes.queue, writes.log, writes.sealer, imageSaver, damage);
         this.catchUp = new CatchUp(storage, backgroundMerge, writes.sealer, imageSaver, drops);
         this.hintCheck = new HintCheck(storage, writes.sealer);

@@ -125,6 +125,7 @@ public final class StoreCloser {
         components.writes.sealer.stopRebuildingHints(); // first, because other components wait for the sealer
         storage.load.cancel();
         components.maintenance.hintCheck.close();
+        components.maintenance.scrubber.close();
         components.writes.blobs.close();
         components.maintenance.checkpoints.close();
         components.purger.close();

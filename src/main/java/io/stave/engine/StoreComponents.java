@@ -67,14 +67,15 @@ public final class StoreComponents {
     }
 
     /**
-     * Checks the process lock, whose loss appends would not notice, paces the keydir image, and updates the STATS file.
-     * Returns the delay until the next whole second, so that all stores share one wake-up.
+     * Checks the process lock, whose loss appends would not notice, paces the keydir image and the scrub, and updates
+     * the STATS file. Returns the delay until the next whole second, so that all stores share one wake-up.
      */
     private long tick() {
         storage.errorHandler.retryAnnouncement();
         try {
             storage.directory.keepLock();
             maintenance.imageSaver.tick();
+            maintenance.scrubber.tick();
             writes.sealer.tick();
             if (statsFile.update()) {
                 storage.errorHandler.recoverable().succeeded(Work.STATS);
@@ -135,11 +136,12 @@ public final class StoreComponents {
     }
 
     Stats peekStats() {
-        return report.of(storage, writes.queue, maintenance.merger, queries, writes.controller);
+        return report.of(
+                storage, writes.queue, maintenance.merger, queries, writes.controller, maintenance.scrubber.state());
     }
 
     StoreHealth health() {
         HealthReport health = new HealthReport(storage);
-        return closed ? health.ofClosed() : health.ofOpen();
+        return closed ? health.ofClosed() : health.ofOpen(maintenance.scrubber.state());
     }
 }

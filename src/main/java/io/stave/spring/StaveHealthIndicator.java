@@ -43,6 +43,9 @@ public final class StaveHealthIndicator implements HealthIndicator {
         if (found.disk() != null) {
             health.withDetail("disk", found.disk());
         }
+        if (found.scrubAge() != null) {
+            health.withDetail("scrubAge", found.scrubAge());
+        }
         if (!found.problems().isEmpty()) {
             health.withDetail("problems", found.problems());
         }

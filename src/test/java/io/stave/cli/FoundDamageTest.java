@@ -158,7 +158,7 @@ class FoundDamageTest implements StoreListener {
         sample.damage(".seg", "value of a5;");
         try (ReadOnlyStave reader = Stave.openReadOnly(sample.path)) {
             assertThrows(CorruptionException.class, () -> reader.get(bytes("a5")));
-            assertEquals(new Stats.Damage(1, 0, 1), reader.stats().damage());
+            assertEquals(new Stats.Damage(1, 0, 1, 0), reader.stats().damage());
         }
     }
 

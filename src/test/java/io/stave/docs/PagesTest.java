@@ -346,6 +346,7 @@ class PagesTest {
                 "`Options.blobThreshold` | " + (options.blobThreshold() >> 20) + " MiB",
                 "`Options.blobChunkLength` | " + (options.blobChunkLength() >> 20) + " MiB",
                 "`Options.uploadLifetime` | " + options.uploadLifetime().toDays() + " days",
+                "`Options.scrubPeriod` | " + options.scrubPeriod().toDays() + " days",
                 "`Options.asyncBytes` | " + (options.asyncBytes() >> 20) + " MiB",
                 "`Options.snapshotBytes` | " + (options.snapshotBytes() >> 20) + " MiB",
                 "`Options.keydir` | `" + options.keydir() + "`",

@@ -8,6 +8,7 @@ import io.stave.engine.backup.Checkpoints;
 import io.stave.engine.changes.StoreChanges;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.common.SteppedLoad;
+import io.stave.engine.damage.Scrubber;
 import io.stave.engine.drop.Purger;
 import io.stave.engine.image.ImageSaver;
 import io.stave.engine.io.StoreDirectory;
@@ -84,6 +85,10 @@ public final class StoreInternals {
     }
 
     /** Makes the check of skipped hints look at the store's clock. */
+    public static Scrubber scrubber(Stave store) {
+        return components(store).maintenance.scrubber;
+    }
+
     static void wakeHintCheck(Stave store) {
         components(store).maintenance.hintCheck.worker.wake();
     }

@@ -141,6 +141,10 @@ public final class InfoCommand extends ReportingCommand<StoreFindings> {
         if (image != null) {
             printer.line("image", image.describe());
         }
+        StoreFindings.Scrub scrub = found.scrub();
+        if (scrub != null) {
+            printer.line("scrub", "last complete pass " + scrub.describeAge() + " ago");
+        }
         printer.line(
                 "store",
                 found.storeId() + ", manifest generation " + found.generation() + ", last write version "

@@ -6,6 +6,7 @@ import io.stave.Stats;
 import io.stave.cli.common.Json.OmitIfNull;
 import io.stave.cli.terminal.Units;
 import io.stave.engine.format.hint.HintFile;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param compression the effect of compression; null if no segment is compressed
  * @param keydir keydir statistics
  * @param image the state of the keydir image; null if there is none
+ * @param scrub the last complete pass of the background scrub; null if there has been none
  * @param segments the segments
  * @param entries the results of reading every record; null if that was not requested
  * @param blobs blob statistics; null if there are no blobs
@@ -49,6 +51,7 @@ public record StoreFindings(
         @OmitIfNull @Nullable Compression compression,
         Stats.Keydir keydir,
         @OmitIfNull @Nullable ImageFindings image,
+        @OmitIfNull @Nullable Scrub scrub,
         List<Segment> segments,
         @Nullable Entries entries,
         @OmitIfNull @Nullable BlobFindings blobs,
@@ -82,6 +85,19 @@ public record StoreFindings(
 
     /** A process that has the store open for writing. */
     public record Writer(long pid, String host, String since) {}
+
+    /** The end of a pass of the background scrub, and the time since then. */
+    public record Scrub(Instant completed, long ageSeconds) {
+
+        /** Rounds the age down to days, hours or minutes. */
+        public String describeAge() {
+            Duration age = Duration.ofSeconds(ageSeconds);
+            if (age.toDays() > 1) {
+                return Units.counted(age.toDays(), "day");
+            }
+            return age.toHours() > 1 ? Units.counted(age.toHours(), "hour") : Units.counted(age.toMinutes(), "minute");
+        }
+    }
 
     /** Disk usage by file type, in bytes. */
     public record DiskUsage(long segments, long hints, long image, long blobs, long others, long total) {

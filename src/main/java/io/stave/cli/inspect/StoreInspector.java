@@ -17,6 +17,7 @@ import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.hint.HintReader;
 import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.scrub.ScrubState;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.KeyHash;
@@ -130,6 +131,7 @@ public final class StoreInspector {
                 compression(view.manifest().segments()),
                 stats.keydir(),
                 image,
+                scrub(view, now),
                 segments,
                 entries == null ? null : entries.found(),
                 entries == null ? blobs.files() : blobs.all(null),
@@ -137,6 +139,12 @@ public final class StoreInspector {
                 planMerge(opened, stats),
                 recovery,
                 List.copyOf(anomalies));
+    }
+
+    private static StoreFindings.@Nullable Scrub scrub(StoreView view, Instant now) {
+        ScrubState state = ScrubState.read(view.directory(), view.manifest().storeId());
+        Duration age = state.age(now);
+        return age == null ? null : new StoreFindings.Scrub(Instant.ofEpochMilli(state.completed()), age.toSeconds());
     }
 
     /** Like {@link ReadOnlyStave#planMerge}, but skips the segments in which the walk has found damage. */

@@ -21,7 +21,8 @@ public record EngineSettings(
         int dropStepKeys,
         int largeBytes,
         WarmUpSettings warmUp,
-        Delays delays) {
+        Delays delays,
+        ScrubSettings scrub) {
 
     public static final EngineSettings DEFAULT =
             new EngineSettings(Scheduler.SHARED, 250_000, NanoClock.SYSTEM, IndexSettings.DEFAULT);
@@ -36,31 +37,36 @@ public record EngineSettings(
                 2048,
                 Constants.MAX_VALUE_LENGTH,
                 WarmUpSettings.DEFAULT,
-                Delays.DEFAULT);
+                Delays.DEFAULT,
+                ScrubSettings.DEFAULT);
     }
 
     public EngineSettings withImageKeys(long keys) {
-        return new EngineSettings(scheduler, keys, clock, index, dropStepKeys, largeBytes, warmUp, delays);
+        return new EngineSettings(scheduler, keys, clock, index, dropStepKeys, largeBytes, warmUp, delays, scrub);
     }
 
     public EngineSettings withIndex(IndexSettings other) {
-        return new EngineSettings(scheduler, imageKeys, clock, other, dropStepKeys, largeBytes, warmUp, delays);
+        return new EngineSettings(scheduler, imageKeys, clock, other, dropStepKeys, largeBytes, warmUp, delays, scrub);
     }
 
     public EngineSettings withDropStepKeys(int keys) {
-        return new EngineSettings(scheduler, imageKeys, clock, index, keys, largeBytes, warmUp, delays);
+        return new EngineSettings(scheduler, imageKeys, clock, index, keys, largeBytes, warmUp, delays, scrub);
     }
 
     public EngineSettings withLargeBytes(int bytes) {
-        return new EngineSettings(scheduler, imageKeys, clock, index, dropStepKeys, bytes, warmUp, delays);
+        return new EngineSettings(scheduler, imageKeys, clock, index, dropStepKeys, bytes, warmUp, delays, scrub);
     }
 
     public EngineSettings withWarmUp(WarmUpSettings other) {
-        return new EngineSettings(scheduler, imageKeys, clock, index, dropStepKeys, largeBytes, other, delays);
+        return new EngineSettings(scheduler, imageKeys, clock, index, dropStepKeys, largeBytes, other, delays, scrub);
     }
 
     public EngineSettings withDelays(Delays other) {
-        return new EngineSettings(scheduler, imageKeys, clock, index, dropStepKeys, largeBytes, warmUp, other);
+        return new EngineSettings(scheduler, imageKeys, clock, index, dropStepKeys, largeBytes, warmUp, other, scrub);
+    }
+
+    public EngineSettings withScrub(ScrubSettings other) {
+        return new EngineSettings(scheduler, imageKeys, clock, index, dropStepKeys, largeBytes, warmUp, delays, other);
     }
 
     /** Turns off what the options do not allow. */

@@ -110,7 +110,7 @@ final class PositionalChannel implements Closeable {
     }
 
     /** One system call, as {@link #writeOnce}; returns -1 at the end of the file. */
-    private int readOnce(ByteBuffer target, long position) throws IOException {
+    int readOnce(ByteBuffer target, long position) throws IOException {
         if (target.isDirect()) {
             return await(channel.read(target, position));
         }

@@ -291,6 +291,13 @@ public final class RealDirectory implements StoreDirectory {
     }
 
     @Override
+    public ReadableFile openUncached(String name) throws IOException {
+        checkName(name);
+        ensureOpen();
+        return UncachedFile.open(pinned, name);
+    }
+
+    @Override
     public void truncate(String name, long length) throws IOException {
         truncate(name, length, true);
     }

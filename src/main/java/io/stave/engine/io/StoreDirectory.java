@@ -98,6 +98,11 @@ public interface StoreDirectory extends Closeable {
      */
     ReadableFile open(String name) throws IOException;
 
+    /** Like {@link #open}, but reads bypass the page cache where the platform allows. */
+    default ReadableFile openUncached(String name) throws IOException {
+        return open(name);
+    }
+
     /**
      * Truncates and syncs a file. The file must not be mapped, because reading a mapping past the end of its file is
      * unrecoverable (I9).

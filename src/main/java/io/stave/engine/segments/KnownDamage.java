@@ -86,6 +86,10 @@ public final class KnownDamage {
         return List.copyOf(blobs);
     }
 
+    public boolean hasBlob(long id) {
+        return blobs.contains(id);
+    }
+
     /** The names of both. */
     public List<String> files() {
         List<String> names = new ArrayList<>();

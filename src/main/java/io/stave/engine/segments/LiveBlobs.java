@@ -140,6 +140,16 @@ public final class LiveBlobs {
         }
     }
 
+    /** Whether the record of a {@linkplain #list listed} blob has been overwritten, deleted or swept since. */
+    public boolean isReleased(Live live) {
+        mutex.lock();
+        try {
+            return live.released;
+        } finally {
+            mutex.unlock();
+        }
+    }
+
     /** Whether no live record refers to a blob. */
     public boolean isEmpty() {
         return empty;

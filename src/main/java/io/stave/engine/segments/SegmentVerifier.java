@@ -50,12 +50,17 @@ public final class SegmentVerifier {
         if (result.end() != segment.length()) {
             throw new CorruptionException(file.name(), result.stoppedAt(), result.expected(), result.actual());
         }
-        if (segment.isSealed() && result.digest() != segment.digest()) {
+        checkDigest(file, segment, result.digest());
+    }
+
+    /** Checks the digest of all records of a segment, if it is sealed. */
+    public static void checkDigest(ReadableFile file, ListedSegment segment, long digest) {
+        if (segment.isSealed() && digest != segment.digest()) {
             throw new CorruptionException(
                     file.name(),
                     SegmentHeader.LENGTH,
                     String.format("records with digest %016x", segment.digest()),
-                    String.format("records with digest %016x", result.digest()));
+                    String.format("records with digest %016x", digest));
         }
     }
 

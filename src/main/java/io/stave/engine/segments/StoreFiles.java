@@ -45,7 +45,7 @@ public final class StoreFiles {
         /** A table of the keydir image. */
         TABLE("keydir-..\\.table"),
         /** Describes the store, and outlives the process. */
-        METADATA(ManifestFile.NAME, MergedFile.NAME, CHECKPOINT, "SUMMARY", "BACKLOG"),
+        METADATA(ManifestFile.NAME, MergedFile.NAME, CHECKPOINT, "SUMMARY", "BACKLOG", "SCRUB"),
         /** Each writer creates its own, so a copy of the store does not need it. */
         PROCESS(LOCK, OWNER, STATS, "RESERVE"),
         /** No store reads it. */

@@ -6,7 +6,9 @@ import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.RecoverableErrors.Work;
 import io.stave.engine.disk.DiskSpace;
 import io.stave.engine.format.compression.ZstdLibrary;
+import io.stave.engine.format.scrub.ScrubState;
 import io.stave.engine.io.ForceFailedException;
+import io.stave.engine.lock.Platform;
 import io.stave.engine.recovery.StrayFiles;
 import io.stave.engine.segments.KnownDamage;
 import io.stave.engine.segments.LiveSegments;
@@ -49,7 +51,7 @@ public final class HealthReport {
         return new StoreHealth(false, false, false, lastForceSucceeded(), null, problems);
     }
 
-    public StoreHealth ofOpen() {
+    public StoreHealth ofOpen(ScrubState scrub) {
         List<String> problems = new ArrayList<>();
         reportFailure(problems);
         DiskRoom room = room(problems);
@@ -61,7 +63,7 @@ public final class HealthReport {
         reportDamage(problems);
         Optional.ofNullable(strays.problem()).ifPresent(problems::add);
         boolean writable = !errorHandler.failed() && !errorHandler.recoverable().failing(Work.WRITES);
-        return new StoreHealth(true, true, writable, lastForceSucceeded(), room, problems);
+        return new StoreHealth(true, true, writable, lastForceSucceeded(), room, problems, scrub.age(Platform.now()));
     }
 
     private void reportFailure(List<String> problems) {

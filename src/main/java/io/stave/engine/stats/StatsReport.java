@@ -7,6 +7,7 @@ import io.stave.Stats;
 import io.stave.engine.common.Counters;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.disk.MergeController;
+import io.stave.engine.format.scrub.ScrubState;
 import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.lock.Platform;
 import io.stave.engine.merge.Merger;
@@ -18,7 +19,11 @@ import io.stave.engine.segments.PinnedFiles;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.storage.Storage;
 import io.stave.engine.write.WriteQueue;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -41,7 +46,13 @@ public final class StatsReport {
     }
 
     /** Returns the statistics of a writable store. */
-    public Stats of(Storage store, WriteQueue writeQueue, Merger merger, Queries queries, MergeController controller) {
+    public Stats of(
+            Storage store,
+            WriteQueue writeQueue,
+            Merger merger,
+            Queries queries,
+            MergeController controller,
+            ScrubState scrub) {
         PinnedFiles pinned = store.pinnedFiles;
         Snapshots snapshots = queries.snapshots();
         KeyDirectory keydir = store.reading.keydir();
@@ -74,7 +85,7 @@ public final class StatsReport {
                 queries.sizeStats(),
                 snapshots.transactionStats(counters.transactions),
                 store.reads.drops().list().size(),
-                damage(list, store.damage.blobs().size()));
+                damage(list, store.damage.blobs().size(), scrubAgeNanos(scrub)));
     }
 
     /** Returns the statistics of a read-only store, without {@code absentKeys} of those in its keydir. */
@@ -105,12 +116,19 @@ public final class StatsReport {
                 new Stats.Sizes(0, 0),
                 counters.transactions.stats(0, 0),
                 drops.list().size(),
-                damage(list, damagedBlobs));
+                damage(list, damagedBlobs, 0));
     }
 
-    private Stats.Damage damage(List<SegmentStats> segments, int blobs) {
+    private Stats.Damage damage(List<SegmentStats> segments, int blobs, long scrubAgeNanos) {
         int damaged = (int) segments.stream().filter(SegmentStats::damaged).count();
-        return new Stats.Damage(damaged, blobs, events.corruptions());
+        return new Stats.Damage(damaged, blobs, events.corruptions(), scrubAgeNanos);
+    }
+
+    /** In whole hours, or an idle store would keep rewriting its STATS file. */
+    private static long scrubAgeNanos(ScrubState scrub) {
+        Instant now = Platform.now();
+        Duration age = Objects.requireNonNullElse(scrub.age(now), scrub.sinceStart(now));
+        return TimeUnit.HOURS.toNanos(age.toHours());
     }
 
     private Stats.Operations operations(long asyncBytes) {

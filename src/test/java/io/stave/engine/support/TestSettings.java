@@ -6,6 +6,7 @@ import io.stave.engine.common.IndexMemory;
 import io.stave.engine.common.IndexSettings;
 import io.stave.engine.common.InlineScheduler;
 import io.stave.engine.common.NanoClock;
+import io.stave.engine.common.ScrubSettings;
 import io.stave.engine.common.WarmUpSettings;
 import java.util.concurrent.TimeUnit;
 
@@ -33,11 +34,12 @@ public final class TestSettings {
         return inline ? INLINE : THREADED;
     }
 
-    /** Like {@link #INLINE}, with a clock for merges and drops, and without an image. */
+    /** Like {@link #INLINE}, with a clock for merges and drops, and without an image or a scrub. */
     public static EngineSettings inline(NanoClock clock) {
         IndexSettings eager = new IndexSettings(IndexMemory.OF_PROCESS, 8, () -> 0);
         return new EngineSettings(InlineScheduler.INSTANCE, Long.MAX_VALUE, clock, eager)
                 .withWarmUp(WarmUpSettings.OFF)
+                .withScrub(new ScrubSettings(Long.MAX_VALUE, ScrubSettings.DEFAULT.stepBytes()))
                 .withDelays(new Delays(NEVER_IDLE_NANOS, 0, 0, 0));
     }
 }

@@ -42,7 +42,11 @@ public final class BlobFile implements Closeable {
      * @throws FormatVersionException if a newer release wrote it
      */
     public static BlobFile open(StoreDirectory directory, BlobReference reference) throws IOException {
-        ReadableFile file = directory.open(reference.file());
+        return open(directory.open(reference.file()), reference);
+    }
+
+    /** The same for a file that is already open. The result owns it, and a failure closes it. */
+    public static BlobFile open(ReadableFile file, BlobReference reference) throws IOException {
         try {
             return new BlobFile(reference, file, table(file, reference));
         } catch (IOException | RuntimeException | Error e) {

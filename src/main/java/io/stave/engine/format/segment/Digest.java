@@ -19,6 +19,13 @@ public final class Digest {
         this.state = step(segmentId, (int) (segmentId >>> 32));
     }
 
+    /** Continues a digest from an earlier {@link #value}. */
+    static Digest resume(long value) {
+        Digest digest = new Digest(0);
+        digest.state = value;
+        return digest;
+    }
+
     /** Adds the stored (masked) checksum of the next record or sync marker. */
     public void add(int storedChecksum) {
         state = step(state, storedChecksum);
