@@ -149,7 +149,8 @@ public final class ClusterService implements KeyValueService {
         return open(data, machine, quotas, region, null);
     }
 
-    private static ClusterService open(
+    /** Starts a node on the given host. */
+    public static ClusterService open(
             Path data, NodeHost machine, Map<Namespace, Long> quotas, String region, @Nullable Compression compression)
             throws IOException {
         UnsafeAccess.require();
@@ -530,7 +531,8 @@ public final class ClusterService implements KeyValueService {
                         false,
                         health.lastForceSucceeded(),
                         health.disk(),
-                        List.of(problem));
+                        List.of(problem),
+                        health.scrubAge());
     }
 
     @Override

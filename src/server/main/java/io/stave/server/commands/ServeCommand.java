@@ -118,6 +118,13 @@ public final class ServeCommand implements Callable<Integer> {
     @Mixin
     private final CompressionOption compression = new CompressionOption();
 
+    @Option(
+            names = "--scrub-every",
+            paramLabel = "TIME",
+            defaultValue = "7d",
+            description = "How often to verify all stored data in the background; 0 for never. Default: 7d.")
+    private String scrubEvery = "7d";
+
     @Option(names = "--tls-cert", paramLabel = "FILE", description = "Certificate chain for TLS, PEM.")
     private @Nullable Path certificate;
 
@@ -349,6 +356,7 @@ public final class ServeCommand implements Callable<Integer> {
                 redisPort,
                 durability,
                 compression.selected(),
+                "0".equals(scrubEvery) ? Duration.ZERO : OptionValues.time("--scrub-every", scrubEvery),
                 certificate,
                 privateKey,
                 allowed,

@@ -20,6 +20,7 @@ import io.stave.server.backup.BackupRestorer;
 import io.stave.server.backup.BackupScheduler;
 import io.stave.server.cluster.ClusterBootstrap;
 import io.stave.server.cluster.ClusterService;
+import io.stave.server.cluster.machine.NodeHost;
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.frontend.ServerContext;
 import io.stave.server.http.HttpFrontEnd;
@@ -148,7 +149,8 @@ public final class Server implements AutoCloseable {
         }
         if (settings.join() == null && !NodeDirectory.isNode(data)) {
             requireNoLostNode(data);
-            Options options = Options.defaults().durability(settings.durability());
+            Options options =
+                    Options.defaults().durability(settings.durability()).scrubPeriod(settings.scrubPeriod());
             Compression compression = settings.compression();
             return StandaloneService.open(
                     store,
@@ -169,7 +171,8 @@ public final class Server implements AutoCloseable {
             if (!NodeDirectory.isNode(data)) {
                 ClusterBootstrap.join(data, Objects.requireNonNull(settings.join()), settings.clusterAddress());
             }
-            return ClusterService.open(data, settings.bytes(), settings.region(), settings.compression());
+            NodeHost host = NodeHost.of(data, settings.scrubPeriod());
+            return ClusterService.open(data, host, settings.bytes(), settings.region(), settings.compression());
         } catch (IllegalArgumentException | IOException e) {
             throw new StartException(e.getMessage(), e);
         }

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param redisPort the Redis port; 0 for any free port
  * @param durability what an acknowledged write survives
  * @param compression how merges store values; null to keep the data as it is
+ * @param scrubPeriod the time for one pass of the background scrub; zero for no scrub
  * @param certificate the PEM certificate chain; null for no TLS
  * @param privateKey the PEM private key
  * @param allowed the networks that may connect, such as {@code 10.0.0.0/8}; empty for all
@@ -39,6 +40,7 @@ public record Settings(
         int redisPort,
         Durability durability,
         @Nullable Compression compression,
+        Duration scrubPeriod,
         @Nullable Path certificate,
         @Nullable Path privateKey,
         List<String> allowed,

@@ -1,6 +1,7 @@
 package io.stave.server.lifecycle;
 
 import io.stave.Durability;
+import io.stave.Options;
 import io.stave.server.service.Namespace;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -85,6 +86,7 @@ public final class TestServer {
                 0,
                 durability,
                 null,
+                Options.defaults().scrubPeriod(),
                 certificate,
                 privateKey,
                 allowed,

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -52,7 +53,22 @@ public interface NodeHost {
 
     /** The real host, with the disk that holds {@code directory}. */
     static NodeHost of(Path directory) {
+        return of(directory, Options.defaults().scrubPeriod());
+    }
+
+    /** The same, with the scrub period of all its stores. */
+    static NodeHost of(Path directory, Duration scrubPeriod) {
         return new NodeHost() {
+            @Override
+            public Stave open(Path store, Options options) {
+                return Stave.open(store, options.scrubPeriod(scrubPeriod));
+            }
+
+            @Override
+            public Stave openReplica(Path store, Options options) {
+                return open(store, options);
+            }
+
             @Override
             public long millis() {
                 return System.currentTimeMillis();

@@ -183,7 +183,13 @@ public final class MemberSupervisor implements AutoCloseable {
         List<String> problems = new ArrayList<>(List.of(problem));
         problems.addAll(stores.problems());
         return new StoreHealth(
-                stores.live(), stores.recovered(), false, stores.lastForceSucceeded(), stores.disk(), problems);
+                stores.live(),
+                stores.recovered(),
+                false,
+                stores.lastForceSucceeded(),
+                stores.disk(),
+                problems,
+                stores.scrubAge());
     }
 
     /**
