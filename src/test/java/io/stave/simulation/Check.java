@@ -80,6 +80,8 @@ enum Check {
     FOREIGN_FILE(30),
     /** Damage that was found shows in health and metrics (I23). */
     DAMAGE_REPORTED(50),
+    /** The scrub reports damage that no call has met. */
+    SCRUB(15),
     /** Once its key is dead, it blocks nothing and goes away (I23). */
     DEAD_DAMAGE(30),
 

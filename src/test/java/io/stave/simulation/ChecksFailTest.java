@@ -137,6 +137,7 @@ class ChecksFailTest {
                     case STRAY_FILE -> () -> withHealth(true, Operation.LOAD, Operation.REPAIR);
                     case FOREIGN_FILE ->
                         () -> withLie("get", (store, in, truth) -> new byte[1], Operation.FOREIGN_FILES);
+                    case SCRUB -> this::stopTheScrub;
                     case DAMAGE_REPORTED -> () -> withHealth(true, Operation.LASTING_DAMAGE);
                     case DEAD_DAMAGE ->
                         () -> withLie("merge", (store, in, truth) -> store.merge(List.of()), Operation.LASTING_DAMAGE);
@@ -368,6 +369,14 @@ class ChecksFailTest {
                 (store, in, truth) -> new StoreHealth(
                         true, true, writable, true, store.health().disk(), List.of()),
                 operations);
+    }
+
+    private void stopTheScrub() {
+        for (int i = 0; i < MAX_TRIES; i++) {
+            run.host.restart(dice);
+            StoreInternals.scrubber(run.host.store()).close();
+            Operation.LASTING_DAMAGE.run(run, dice);
+        }
     }
 
     private static Object refuse() {

@@ -11,6 +11,7 @@ import io.stave.engine.common.IndexMemory;
 import io.stave.engine.common.IndexSettings;
 import io.stave.engine.common.NanoClock;
 import io.stave.engine.common.Scheduler;
+import io.stave.engine.common.ScrubSettings;
 import io.stave.engine.common.WarmUpQueue;
 import io.stave.engine.common.WarmUpSettings;
 import io.stave.engine.lock.Platform;
@@ -103,6 +104,8 @@ record Configuration(
                 .blobThreshold(dice.oneIn(3) ? 512 : 32 << 10)
                 .blobChunkLength(512)
                 .uploadLifetime(Duration.ofDays(10_000))
+                .scrubPeriod(dice.of(
+                        Duration.ZERO, Options.defaults().scrubPeriod(), Duration.ofSeconds(2), Duration.ofSeconds(10)))
                 .keepChanges(Duration.ofDays(keepsChanges ? 1_000 : 0));
     }
 
@@ -116,7 +119,7 @@ record Configuration(
         return String.format(
                 "%s, segments of %d, blobs above %d, compression %s, %s merges, image from %d keys, drop steps of %d,"
                         + " large commits from %d,"
-                        + " index of %d, bulk fill %b, sorted view %b, dead ranges %b, locations %b",
+                        + " index of %d, bulk fill %b, sorted view %b, dead ranges %b, locations %b, scrub every %s",
                 options.durability(),
                 options.segmentLength(),
                 options.blobThreshold(),
@@ -129,7 +132,8 @@ record Configuration(
                 index.fillMisses() < Integer.MAX_VALUE,
                 index.viewSeeks() < Integer.MAX_VALUE,
                 index.deadEntries() < Integer.MAX_VALUE,
-                index.locations());
+                index.locations(),
+                options.scrubPeriod());
     }
 
     static Durability durability(Dice dice) {
@@ -158,6 +162,7 @@ record Configuration(
                         dice.of(0L, Delays.DEFAULT.hintCheckNanos()),
                         Delays.DEFAULT.deletionPauseFactor(),
                         Delays.DEFAULT.closeNanos()))
+                .withScrub(dice.oneIn(4) ? ScrubSettings.DEFAULT : new ScrubSettings(0, dice.of(1 << 10, 64 << 10)))
                 .withWarmUp(new WarmUpSettings(dice.of(0, 2, 20), 1 << 10, kept -> spareMemory(), new WarmUpQueue()));
     }
 

@@ -50,7 +50,7 @@ final class Hardware {
         } else {
             scheduler.spend(CACHED_NANOS);
         }
-        if (CHANGES.contains(call) && !name.startsWith("STATS")) {
+        if (CHANGES.contains(call) && !name.startsWith("STATS") && !name.startsWith("SCRUB")) {
             changes++;
             run.trace(() -> call + " " + name + (position == 0 ? "" : " at " + position));
         }
@@ -95,7 +95,7 @@ final class Hardware {
         return configuration.lendsMappings();
     }
 
-    /** The number of calls that have changed or synced a file, except {@code STATS}. */
+    /** The number of calls that have changed or synced a file, except {@code STATS} and {@code SCRUB}. */
     long changes() {
         return changes;
     }

@@ -53,6 +53,9 @@ final class LastingDamage {
             run.ledger.skip(Check.LAST_COPY, obstacle);
             return;
         }
+        if (dice.oneIn(2)) {
+            awaitScrub();
+        }
         for (int i = dice.upTo(6); i > 0 && run.history.current()[key] == value; i--) {
             if (dice.oneIn(2)) {
                 work();
@@ -109,6 +112,18 @@ final class LastingDamage {
                         && run.store().stats().segments().stream()
                                 .anyMatch(segment -> segment.fileName().equals(name)
                                         && segment.state() == SegmentStats.State.SEALED));
+    }
+
+    /** The current pass may have missed the file, so the next has to end too. */
+    private void awaitScrub() {
+        Duration period = run.host.options().scrubPeriod();
+        boolean soon = !period.isZero()
+                && period.toMinutes() == 0
+                && run.host.settings().scrub().delayNanos() == 0;
+        run.ledger.makeUnless(soon ? null : "no scrub in the next minute", Check.SCRUB, () -> {
+            run.idle(period.multipliedBy(2).plusSeconds(5));
+            assertReported();
+        });
     }
 
     private void work() {

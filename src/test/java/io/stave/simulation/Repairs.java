@@ -41,7 +41,8 @@ import org.jspecify.annotations.Nullable;
 /** Damages and deletes files. A cache may go without a trace, and any other loss must be reported by the repair. */
 final class Repairs {
 
-    private static final List<String> CACHES = List.of(".hint", ".table", "SUMMARY", "BACKLOG", "STATS", "MERGED");
+    private static final List<String> CACHES =
+            List.of(".hint", ".table", "SUMMARY", "BACKLOG", "STATS", "MERGED", "SCRUB");
 
     private static final Options MANUAL = Configuration.plainOptions().mergePolicy(MergePolicy.manual());
 
