@@ -18,11 +18,12 @@ public record CheckResult(String problem, boolean refersToBlobs) {
     static final CheckResult LOST = new CheckResult("is damaged or missing", false);
 
     public static CheckResult of(Check check, ReadableFile file) throws IOException {
+        boolean empty = file.length() == 0; // the scan may close it
         try {
             return new CheckResult("", check.scan().run(file));
         } catch (CorruptionException e) {
             return new CheckResult(
-                    file.length() == 0
+                    empty
                             ? "is missing or empty"
                             : "is damaged at offset " + e.offset() + " (expected " + e.expected() + ", found "
                                     + e.actual() + ")",

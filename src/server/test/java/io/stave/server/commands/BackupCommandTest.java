@@ -1,5 +1,6 @@
 package io.stave.server.commands;
 
+import io.stave.BackupException;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -321,9 +322,10 @@ class BackupCommandTest {
 
     @Test
     void backupRequiresARunningServer() {
-        CommandException error = assertThrows(
-                CommandException.class,
+        BackupException error = assertThrows(
+                BackupException.class,
                 () -> run(new BackupCreateCommand(terminal), directory.resolve("target"), "--data", directory));
+        assertEquals(ExitCode.FAILED, ExitCode.of(error));
         assertTrue(error.getMessage().contains("--data"), error.getMessage());
     }
 }
