@@ -98,7 +98,7 @@ public final class HealthReport {
             problems.add("Records in " + StoreFiles.describe(files) + " of " + store
                     + " are damaged; other keys can be read. Check the disk. 'stave verify' names the affected keys:"
                     + " put them again or delete them, and the next merge removes the damage. Otherwise close"
-                    + " the store, and put back an intact copy of the file, or run 'stave repair' for a segment.");
+                    + " the store, and run 'stave repair', with --from=BACKUPS if you have any.");
         }
     }
 

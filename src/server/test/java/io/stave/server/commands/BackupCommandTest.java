@@ -1,11 +1,11 @@
 package io.stave.server.commands;
 
-import io.stave.BackupException;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.BackupException;
 import io.stave.Durability;
 import io.stave.cli.backup.BackupCreateCommand;
 import io.stave.cli.backup.BackupListCommand;
