@@ -77,17 +77,22 @@ final class ApplicationBench {
     }
 
     private static ApplicationBench create(Arguments arguments) throws Exception {
+        return new ApplicationBench(arguments, prepare(arguments, "applications-"));
+    }
+
+    /** Checks the options, describes the machine, and returns a new directory that is deleted on exit. */
+    static Path prepare(Arguments arguments, String prefix) throws Exception {
         if (arguments.rounds() < 1 || !(arguments.seconds() > 0)) {
             throw new IllegalArgumentException("--rounds and --seconds must be positive");
         }
         if (arguments.keys().stream().anyMatch(keys -> keys < MIN_KEYS || keys > MAX_KEYS)) {
             throw new IllegalArgumentException("--keys must be between " + MIN_KEYS + " and " + MAX_KEYS);
         }
-        Path directory = Files.createTempDirectory(Files.createDirectories(arguments.directory()), "applications-");
+        Path directory = Files.createTempDirectory(Files.createDirectories(arguments.directory()), prefix);
         // Unlike a finally block, a hook also runs after Ctrl-C.
         Runtime.getRuntime().addShutdownHook(new Thread(() -> cleanUp(directory)));
         Machine.facts(directory).forEach((name, value) -> System.err.println(name + ": " + value));
-        return new ApplicationBench(arguments, directory);
+        return directory;
     }
 
     /** Waits for the child first, which could otherwise create files during the deletion. */

@@ -105,14 +105,22 @@ record Arguments(
     }
 
     static Arguments applications(List<String> words) {
+        checkOptions(words, "keys", "rounds", "seconds", "timeout", "heap", "dir", "jdk", "wrap");
+        return parse(Map.of("keys", "1M", "seconds", "2"), words);
+    }
+
+    static Arguments backup(List<String> words) {
+        checkOptions(words, "keys", "rounds", "timeout", "heap", "dir", "jdk", "wrap");
+        return parse(Map.of("peers", "stave,rocksdb-tuned"), words);
+    }
+
+    private static void checkOptions(List<String> words, String... names) {
         for (String word : words) {
-            if (!word.matches("--(keys|rounds|seconds|timeout|heap|dir|jdk|wrap)=.*")) {
-                throw new IllegalArgumentException("unknown option: " + word
-                        + "; the options are --keys=, --rounds=, --seconds=,"
-                        + " --timeout=, --heap=, --dir=, --jdk=, --wrap=");
+            if (!word.matches("--(" + String.join("|", names) + ")=.*")) {
+                throw new IllegalArgumentException(
+                        "unknown option: " + word + "; the options are --" + String.join("=, --", names) + "=");
             }
         }
-        return parse(Map.of("keys", "1M", "seconds", "2"), words);
     }
 
     private static Arguments parse(Map<String, String> overrides, List<String> words) {

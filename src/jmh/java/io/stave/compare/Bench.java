@@ -31,6 +31,7 @@ public final class Bench {
             ./bench replica [options]         log truncation, checkpoints and a drop against RocksDB: 5 minutes
             ./bench young-data [options]      a cache and a truncated log against RocksDB: 7 minutes; needs an idle disk
             ./bench cold [options]            scans and gets with a cold page cache against RocksDB: 3 minutes; needs Linux
+            ./bench backup [options]          backups and restores against RocksDB: 15 minutes, 10 GB of disk; needs vmtouch
             ./bench accelerators              each accelerator of the engine off and on: two minutes; needs Linux
             ./bench kafka [RECORDS [NAME]]    the stores of Kafka Streams against its RocksDB: 6 minutes
             ./bench kafka recovery            their restart after a kill under exactly-once: 3 minutes
@@ -74,6 +75,7 @@ public final class Bench {
                 case "replica" -> ApplicationBench.runReplica(Arguments.applications(rest));
                 case "cold" -> ApplicationBench.runCold(Arguments.applications(rest));
                 case "young-data" -> ApplicationBench.runYoungData(Arguments.applications(rest));
+                case "backup" -> BackupBench.run(Arguments.backup(rest));
                 case "accelerators" -> AcceleratorBench.main(new String[0]);
                 case "report" -> report(rest);
                 default -> fail(USAGE);

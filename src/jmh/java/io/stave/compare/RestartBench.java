@@ -6,6 +6,7 @@ import io.stave.compare.result.Spread;
 import io.stave.compare.work.Directories;
 import io.stave.compare.work.Disk;
 import io.stave.compare.work.RestartSteps;
+import io.stave.compare.work.Vmtouch;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -86,28 +87,17 @@ final class RestartBench {
         }
     }
 
-    /** Locks the files in the page cache during a warm step, because some virtual machines evict idle pages. */
     private void step(String step) throws Exception {
-        boolean cold = step.equals("cold");
-        if (!cold && !fitsInMemory()) {
+        if (step.equals("cold")) {
+            Vmtouch.evict(directory);
+            runChild(step);
+        } else if (fitsInMemory()) {
+            try (Vmtouch locked = Vmtouch.lock(directory)) {
+                runChild(step);
+            }
+        } else {
             System.err.println(peer.title() + ", " + step + ": the files are too large to lock in the page cache");
             runChild(step);
-            return;
-        }
-        if (cold) {
-            Directories.sync(directory); // only clean pages can be evicted
-        }
-        Process vmtouch = new ProcessBuilder(
-                        "stdbuf", "-oL", "vmtouch", cold ? "-e" : "-l", "-m", "1000G", directory.toString())
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start();
-        try (BufferedReader output = vmtouch.inputReader()) {
-            if (output.readLine() == null) {
-                throw new IOException("vmtouch failed on " + directory);
-            }
-            runChild(step);
-        } finally {
-            vmtouch.destroyForcibly().waitFor();
         }
     }
 

@@ -75,4 +75,9 @@ public interface Peer {
 
     /** Opens or creates a store in an existing directory. */
     Store open(Path directory, Settings settings) throws Exception;
+
+    /** Durably restores the newest backup that {@link Store#backUp} has made into a new directory. */
+    default void restore(Path backups, Path directory) throws Exception {
+        throw new UnsupportedOperationException();
+    }
 }

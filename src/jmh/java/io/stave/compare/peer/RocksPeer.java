@@ -3,12 +3,16 @@ package io.stave.compare.peer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.rocksdb.BackupEngine;
+import org.rocksdb.BackupEngineOptions;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
 import org.rocksdb.CompressionType;
 import org.rocksdb.DataBlockIndexType;
+import org.rocksdb.Env;
 import org.rocksdb.HyperClockCache;
 import org.rocksdb.Options;
+import org.rocksdb.RestoreOptions;
 import org.rocksdb.RocksDB;
 
 /**
@@ -144,6 +148,21 @@ final class RocksPeer extends NamedPeer {
                     .setBlobGarbageCollectionForceThreshold(2 * BLOB_AGE_CUTOFF);
         }
         return new RocksStore(RocksDB.open(options, directory.toString()), held, forced);
+    }
+
+    @Override
+    public void restore(Path backups, Path directory) throws Exception {
+        RocksDB.loadLibrary();
+        try (BackupEngineOptions options = backupOptions(backups);
+                BackupEngine engine = BackupEngine.open(Env.getDefault(), options);
+                RestoreOptions restore = new RestoreOptions(false)) {
+            engine.restoreDbFromLatestBackup(directory.toString(), directory.toString(), restore);
+        }
+    }
+
+    /** Syncs its files and copies four at a time, as Stave does. The default is one. */
+    static BackupEngineOptions backupOptions(Path backups) {
+        return new BackupEngineOptions(backups.toString()).setSync(true).setMaxBackgroundOperations(4);
     }
 
     private void tune(Options options, List<AutoCloseable> held, long memory) {

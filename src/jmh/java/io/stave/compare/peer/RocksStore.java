@@ -1,11 +1,15 @@
 package io.stave.compare.peer;
 
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import org.rocksdb.BackupEngine;
+import org.rocksdb.BackupEngineOptions;
+import org.rocksdb.Env;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
@@ -116,6 +120,15 @@ final class RocksStore implements Store {
     @Override
     public Bulk bulk(WriteMethod way, boolean ascending) {
         return way == WriteMethod.BATCH ? new Batches() : Store.super.bulk(way, ascending);
+    }
+
+    /** Copies the write-ahead log, since a flush would write the new records twice and could start a compaction. */
+    @Override
+    public void backUp(Path backups) throws RocksDBException {
+        try (BackupEngineOptions options = RocksPeer.backupOptions(backups);
+                BackupEngine engine = BackupEngine.open(Env.getDefault(), options)) {
+            engine.createNewBackup(rocks, false);
+        }
     }
 
     /** Includes flushes, because a memtable's data cannot be compacted until it is flushed. */

@@ -10,6 +10,7 @@ import io.stave.ReadView;
 import io.stave.Snapshot;
 import io.stave.Stats;
 import io.stave.Stave;
+import io.stave.backup.Backups;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -89,6 +90,11 @@ final class StavePeer extends NamedPeer {
             options = options.mergePolicy(MergePolicy.automatic().bytesPerSecond(PACE));
         }
         return new Open(Stave.open(directory, options));
+    }
+
+    @Override
+    public void restore(Path backups, Path directory) {
+        Backups.open(backups).restore(directory);
     }
 
     private static final class Open implements Store {
@@ -182,6 +188,11 @@ final class StavePeer extends NamedPeer {
                 case BATCH -> new Batches(stave);
                 case ASYNC -> new Asynchronous(stave);
             };
+        }
+
+        @Override
+        public void backUp(Path backups) {
+            Backups.open(backups).create(stave);
         }
 
         @Override

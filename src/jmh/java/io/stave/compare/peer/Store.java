@@ -1,5 +1,6 @@
 package io.stave.compare.peer;
 
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -76,6 +77,11 @@ public interface Store extends View {
     /** A put that is acknowledged by its future. Only if {@link Peer#ways()} has {@link WriteMethod#ASYNC}. */
     default CompletionStage<?> putAsync(byte[] key, byte[] value) {
         return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
+    /** Durably adds a backup to a directory, reusing the files of earlier ones. Only Stave and RocksDB support it. */
+    default void backUp(Path backups) throws Exception {
+        throw new UnsupportedOperationException();
     }
 
     /** Whether a merge or compaction is running, or null if the peer does not report it. */

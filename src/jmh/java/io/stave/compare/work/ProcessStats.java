@@ -27,6 +27,11 @@ public final class ProcessStats {
         return read(IO).getOrDefault("read_bytes", 0L);
     }
 
+    /** The bytes that system calls have read, also from the page cache. Reads through a mapping do not count. */
+    static long callReadBytes() throws IOException {
+        return read(IO).get("rchar");
+    }
+
     /** What all threads have consumed so far, by the name of the result. */
     static Map<String, Long> costs() throws IOException {
         Map<String, Long> io = read(IO);
