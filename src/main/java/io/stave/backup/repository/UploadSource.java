@@ -17,7 +17,11 @@ public interface UploadSource {
     /** The files with their stamps, and without checksums. */
     Collection<StoredFile> files();
 
-    /** @throws java.nio.file.NoSuchFileException if it has been deleted, so that the backup must start again */
+    /**
+     * Opens one of the files.
+     *
+     * @throws java.nio.file.NoSuchFileException if it has been deleted, so that the backup must start again
+     */
     ReadableFile open(StoredFile file) throws IOException;
 
     /** Whether the file that was read is still the one that was listed. */
