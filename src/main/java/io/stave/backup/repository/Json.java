@@ -38,7 +38,8 @@ final class Json {
 
     static String quote(String text) {
         StringBuilder quoted = new StringBuilder("\"");
-        for (char c : text.toCharArray()) {
+        for (int i = 0; i < text.length(); i++) {
+            char c = text.charAt(i);
             if (c < ' ' || c > '~' || c == '"' || c == '\\') {
                 quoted.append(String.format(Locale.ROOT, "\\u%04x", (int) c));
             } else {
