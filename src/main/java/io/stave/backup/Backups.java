@@ -15,7 +15,6 @@ import io.stave.engine.common.Failures;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.io.ReadOnlyDirectory;
 import io.stave.engine.io.StoreDirectory;
-import io.stave.engine.spi.SelectiveCheckpoints;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -108,11 +107,11 @@ public final class Backups {
      * @throws IllegalArgumentException if {@code store} is a wrapper; pass the store itself, or its directory
      */
     public BackupInfo create(Stave store) {
-        if (!(Objects.requireNonNull(store, "store") instanceof SelectiveCheckpoints checkpoints)) {
+        if (!(Objects.requireNonNull(store, "store") instanceof CheckpointView.OpenStore open)) {
             throw new IllegalArgumentException(store.getClass().getName()
                     + " is a wrapper. Pass the store that Stave.open has returned, or the path of its directory");
         }
-        return create(checkpoints.views());
+        return create(open.views());
     }
 
     /**

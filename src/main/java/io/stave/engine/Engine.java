@@ -72,7 +72,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The implementation of {@link Stave}. It validates arguments and delegates to the {@link StoreComponents}. */
 public final class Engine extends AbstractStoreReader
-        implements Stave, SelectiveCheckpoints, TransactionContext.Source {
+        implements Stave, SelectiveCheckpoints, CheckpointView.OpenStore, TransactionContext.Source {
 
     final StoreComponents components;
     private final Storage storage;

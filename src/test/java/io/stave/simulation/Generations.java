@@ -1,5 +1,8 @@
 package io.stave.simulation;
 
+import io.stave.engine.repair.SalvagedRestore;
+import io.stave.engine.repair.RepairPlan;
+import io.stave.backup.repository.StoredFile;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -18,7 +21,6 @@ import io.stave.engine.backup.RunningStore;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.repair.Generation;
-import io.stave.engine.spi.SelectiveCheckpoints;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -96,7 +98,7 @@ final class Generations {
     private @Nullable String backUp(ProcessDirectory process, boolean outside) {
         try (Repository repository = open(process)) {
             CheckpointView.Source source =
-                    outside ? RunningStore.of(process) : ((SelectiveCheckpoints) run.host.store()).views();
+                    outside ? RunningStore.of(process) : ((CheckpointView.OpenStore) run.host.store()).views();
             String id = StoreBackup.create(repository, source, Duration.ZERO, (done, total) -> {}, run::log)
                     .id();
             run.reachIf(outside, Milestone.BACKUP_FROM_OUTSIDE);
@@ -175,6 +177,52 @@ final class Generations {
             run.backups.continueOn(restored, states.get(id), dice);
             knowsStore = true;
         }
+    }
+
+    /** Continues on what a salvage makes of a damaged backup, with or without the help of the intact ones. */
+    void salvage(Dice dice) {
+        if (states.isEmpty()) {
+            create(dice);
+            return;
+        }
+        String id = dice.among(List.copyOf(states.keySet()));
+        boolean mends = dice.oneIn(2);
+        run.log("salvage " + id + (mends ? ", with the other backups" : ""));
+        run.host.close(dice);
+        run.history.restart(states.get(id));
+        SimulatedDirectory restored = new SimulatedDirectory();
+        try {
+            SimulatedDirectory damaged = download(id);
+            Injury injury = new Injury(run, damaged, dice);
+            RepairPlan plan = SalvagedRestore.run(
+                    new Generation(id, run.host.access(damaged)),
+                    mends ? all() : List.of(),
+                    run.host.access(restored),
+                    (done, total) -> {});
+            restored = restored.afterCrash(CrashState.syncedOnly());
+            run.reach(Milestone.REPAIRED);
+            Value[] state = run.repairs.finish(restored, List.of(plan), injury);
+            if (mends) {
+                checkMended(state);
+            }
+            run.repairs.addExpired(restored, state);
+            run.host.makeRoomFor(restored);
+            run.backups.continueOn(restored, state, dice);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private SimulatedDirectory download(String id) throws IOException {
+        SimulatedDirectory copy = new SimulatedDirectory();
+        try (Repository repository = open(newProcess())) {
+            SimulatedDirectory stored = files.directory("files");
+            for (StoredFile file : repository.read(id).files()) {
+                String name = repository.files().get(file.sha256()).get(0).name();
+                copy.damage(file.name(), stored.content(name.substring(Repository.FILES.length())));
+            }
+        }
+        return copy;
     }
 
     void storeReplaced() {

@@ -88,6 +88,7 @@ enum Operation {
     DAMAGE_RECORD(20, 2, DamagedRecord::readAndOverwrite),
     LASTING_DAMAGE(20, 1, (run, dice) -> new LastingDamage(run, dice).run()),
     FOREIGN_FILES(8, 1, (run, dice) -> new ForeignFiles(run, dice).copyIn()),
+    SALVAGE(10, 2, (run, dice) -> run.generations.salvage(dice)),
     REPAIR(25, 2, (run, dice) -> run.repairs.damageAndRepair(dice));
 
     /** After these, a feature is in a state that lasts only briefly, or has just been rebuilt. */

@@ -198,11 +198,7 @@ final class Repairs {
         if (dice.oneIn(2)) {
             report.isComplete(original, files, quarantine.afterCrash(CrashState.syncedOnly()));
         }
-        Value[] state;
-        try (Stave repaired = Engine.open(run.host.access(files), MANUAL, run.host.settings())) {
-            plan.losses().blobs().forEach(put -> repaired.delete(put.key(), put.version(), WriteOptions.defaults()));
-            state = compare(repaired, plans, injury);
-        }
+        Value[] state = finish(files, plans, injury);
         if (mends) {
             run.generations.checkMended(state);
         }
@@ -230,6 +226,16 @@ final class Repairs {
         run.host.open(dice);
         if (scheduled) {
             run.backups.checkpoint(dice);
+        }
+    }
+
+    /** Deletes the keys whose blobs are lost, as the command does, and returns the new state. */
+    Value[] finish(SimulatedDirectory files, List<RepairPlan> plans, Injury injury) {
+        try (Stave repaired = Engine.open(run.host.access(files), MANUAL, run.host.settings())) {
+            for (KeyRecord put : plans.get(plans.size() - 1).losses().blobs()) {
+                repaired.delete(put.key(), put.version(), WriteOptions.defaults());
+            }
+            return compare(repaired, plans, injury);
         }
     }
 
@@ -273,7 +279,7 @@ final class Repairs {
     }
 
     /** An older value that is back may have expired, and then shows only once the clock is set back. */
-    private void addExpired(SimulatedDirectory files, Value[] state) {
+    void addExpired(SimulatedDirectory files, Value[] state) {
         if (run.configuration.expiringPercent() == 0) {
             return;
         }

@@ -33,12 +33,6 @@ final class SimulatedTree {
                 files.afterCrash(dice.oneIn(2) ? CrashState.syncedOnly() : CrashState.random(dice.seed())));
     }
 
-    SimulatedTree copy() {
-        SimulatedTree copy = new SimulatedTree();
-        directories.forEach((name, files) -> copy.directories.put(name, files.afterCrash(CrashState.everything())));
-        return copy;
-    }
-
     /** Returns the view of a process, whose death ends it. */
     FileTree access(ProcessDirectory process) {
         return new FileTree() {

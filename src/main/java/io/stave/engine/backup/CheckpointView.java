@@ -46,6 +46,11 @@ public final class CheckpointView extends ReadOnlyFiles {
         default void recheck(String file) {}
     }
 
+    /** A store that this process has open. Closing it ends its views. */
+    public interface OpenStore {
+        Source views();
+    }
+
     /** The files of the store, which are kept readable until this is closed. */
     interface Files extends Closeable {
         Path path();

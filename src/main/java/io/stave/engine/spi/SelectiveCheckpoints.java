@@ -1,7 +1,6 @@
 package io.stave.engine.spi;
 
 import io.stave.CheckpointReport;
-import io.stave.engine.backup.CheckpointView;
 import java.nio.file.Path;
 import java.util.function.Predicate;
 
@@ -22,9 +21,6 @@ public interface SelectiveCheckpoints {
      * caller must verify what it uploads, and may have an intact copy already.
      */
     CheckpointReport checkpointForUpload(Path directory);
-
-    /** Returns the source of checkpoints that are read in place. Closing the store ends them. */
-    CheckpointView.Source views();
 
     /**
      * Verifies the store's own segment or blob, after a copy of it has turned out to be damaged. The store reports what
