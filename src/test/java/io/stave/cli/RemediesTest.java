@@ -124,18 +124,11 @@ class RemediesTest {
         SampleStore restored = new SampleStore(directory.resolve("restored"));
         CorruptionException refusal =
                 assertThrows(CorruptionException.class, () -> Stave.restore(backup.path, restored.path));
-        assertContains("run 'stave verify' on the copy", refusal.getMessage());
+        assertContains("stave restore --salvage", refusal.getMessage());
 
-        Files.createDirectories(restored.path);
-        for (Path file : backup.files("")) {
-            restored.copyIn(file);
-        }
-        assertContains("does not read blobs", restored.run(0, "repair"));
-        assertContains("oldblob", restored.run(3, "verify"));
+        assertContains("oldblob", restored.run(3, "restore", "--salvage", backup.path.toString()));
         restored.expected.putAll(backup.expected);
-        try (Stave store = restored.open()) {
-            restored.delete(store, "oldblob");
-        }
+        restored.expected.remove("oldblob");
         restored.assertIntact();
     }
 
@@ -144,22 +137,18 @@ class RemediesTest {
         Files.delete(backup.path.resolve("MANIFEST"));
         SampleStore restored = new SampleStore(directory.resolve("restored"));
         assertContains(
-                "run 'stave repair' on the copy",
+                "stave restore --salvage",
                 CommandResult.of("restore", backup.path, restored.path).err());
 
-        Files.createDirectories(restored.path);
-        for (Path file : backup.files("")) {
-            restored.copyIn(file);
-        }
-        restored.run(0, "repair");
+        restored.run(0, "restore", "--salvage", backup.path.toString());
         restored.expected.putAll(backup.expected);
         restored.assertIntact();
     }
 
     @Test
-    void damagedBackupIsRepairedInACopy() throws IOException {
+    void verifyRecommendsToSalvageADamagedBackup() throws IOException {
         backup.damage(".seg", "value of old9");
-        assertContains("copy this checkpoint and run 'stave repair' on the copy", backup.run(3, "verify"));
+        assertContains("stave restore --salvage", backup.run(3, "verify"));
     }
 
     @ParameterizedTest

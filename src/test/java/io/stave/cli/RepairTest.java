@@ -154,7 +154,7 @@ class RepairTest {
         CommandResult repair = CommandResult.of("repair", store);
         assertEquals(0, repair.code(), repair.err());
         assertTrue(
-                repair.out().matches("(?s).*missing blobs.*key-1 +\\w+\\.blob.*lost in total 1 key\\b.*"),
+                repair.out().matches("(?s).*missing or damaged blobs.*key-1 +\\w+\\.blob.*lost in total 1 key\\b.*"),
                 repair.out());
         assertEquals(0, CommandResult.of("verify", store).code());
         assertTrue(CommandResult.of("repair", store).out().contains("nothing to repair"));
