@@ -1,12 +1,15 @@
 package io.stave.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.CorruptionException;
 import io.stave.Stave;
 import io.stave.backup.Shop;
 import io.stave.cli.terminal.ExitCode;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -84,6 +87,7 @@ class BackupCommandsTest {
         assertMentions(run(ExitCode.USAGE, "backup", "restore", target), "--store");
         run(ExitCode.USAGE, "backup", "restore", "--store", store, target);
         run(ExitCode.USAGE, "repair", "--from", store, store);
+        run(ExitCode.USAGE, "backup", "delete", target, "");
         assertEquals(content, Shop.content(store));
     }
 
@@ -144,14 +148,50 @@ class BackupCommandsTest {
     }
 
     @Test
-    void repairTakesNothingFromTheBackupsOfATwin() throws IOException {
+    void repairRefusesTheBackupsOfATwin() throws IOException {
         Path twin = root.resolve("twin");
-        content = Shop.write(twin, "friday", 0, Shop.KEYS);
+        Shop.write(twin, "friday", 0, Shop.KEYS);
         Shop.damage(twin, 5, "friday");
         Shop.damage(twin, 10, "friday");
-        run(ExitCode.OK, "repair", "--from", target, twin);
-        content.keySet().removeAll(Set.of(5, 10));
-        assertEquals(content, Shop.content(twin));
+        Map<String, Integer> before = DirectoryContent.of(twin);
+        assertMentions(run(ExitCode.FAILED, "repair", "--from", target, twin), "another store");
+        run(ExitCode.OK, "backup", "delete", target, "2");
+        assertMentions(run(ExitCode.FAILED, "repair", "--from", target, twin), "no backup");
+        assertEquals(before, DirectoryContent.of(twin));
+    }
+
+    @Test
+    void backupsSurviveALostMarkerAndAStoreAmongThem() throws IOException {
+        Files.delete(target.resolve("stave-backups"));
+        run(ExitCode.OK, "backup", "verify", target);
+        backUp();
+        Shop.write(target, "friday", 0, 1);
+        run(ExitCode.OK, "backup", "restore", "--store", restored, target);
+        assertEquals(content, Shop.content(restored));
+    }
+
+    @Test
+    void infoAndBackupsReportTheDamageThatTheStoreKnows() throws IOException {
+        Shop.damage(store, 10, "monday");
+        try (Stave open = Stave.open(store, Shop.OPTIONS)) {
+            assertThrows(CorruptionException.class, () -> open.get(Shop.key(10)));
+        }
+        assertMentions(run(ExitCode.CORRUPTION, "info", "--quick", store), ".blob");
+        assertMentions(run(ExitCode.OK, "backup", "create", "--store", store, target), "damage", ".blob");
+    }
+
+    @Test
+    void backupFromBeforeARollbackIsKept() throws IOException {
+        Path snapshot = Files.createDirectory(root.resolve("snapshot"));
+        try (Stream<Path> files = Files.list(store)) {
+            for (Path file : files.toList()) {
+                Files.copy(file, snapshot.resolve(file.getFileName()));
+            }
+        }
+        Shop.write(store, "tuesday", 0, 5);
+        run(ExitCode.OK, "backup", "create", "--keep=1s", "--store", store, target);
+        assertMentions(run(ExitCode.OK, "backup", "create", "--store", snapshot, target), "earlier version");
+        assertMentions(run(ExitCode.OK, "backup", "list", target), "rollback");
     }
 
     @Test
@@ -181,6 +221,23 @@ class BackupCommandsTest {
         content.keySet().removeAll(Set.of(5, 10));
         assertEquals(content, Shop.content(restored));
         run(ExitCode.OK, "backup", "create", "--store", restored, target);
+    }
+
+    @Test
+    void salvageWithoutAManifestTakesNoLaterWrites() throws IOException {
+        String monday =
+                run(ExitCode.OK, "backup", "list", target).split("\n", -1)[1].split(" ", -1)[0];
+        try (Stream<Path> files = Files.list(target.resolve("files"))) {
+            for (Path file : files.toList()) {
+                if (Files.readString(file, StandardCharsets.ISO_8859_1).startsWith("STAVEMAN")) {
+                    Files.delete(file);
+                }
+            }
+        }
+        Shop.write(store, "tuesday", 0, Shop.KEYS);
+        backUp();
+        CommandResult result = CommandResult.of("backup", "restore", "--salvage", "--store", restored, target, monday);
+        assertEquals(content, Shop.content(restored), result::toString);
     }
 
     @Test

@@ -134,7 +134,7 @@ class ChecksFailTest {
                     case PRESERVED_BACKUP -> this::loseAValueWithoutARepair;
                     case REPAIR -> this::repairWithWrongValues;
                     case LAST_COPY -> this::loseTheBackupsFiles;
-                    case STRAY_FILE -> () -> withHealth(true, Operation.LOAD, Operation.REPAIR);
+                    case STRAY_FILE -> this::hideAStrayFile;
                     case FOREIGN_FILE ->
                         () -> withLie("get", (store, in, truth) -> new byte[1], Operation.FOREIGN_FILES);
                     case SCRUB -> this::stopTheScrub;
@@ -156,7 +156,7 @@ class ChecksFailTest {
                     case REFUSAL -> this::acceptAnyChunk;
                     case INTERVAL -> this::ignoreIntervals;
                     case DAMAGED_BACKUP -> this::damageABackupUnnoticed;
-                    case GENERATION -> () -> withMissingKey(Operation.BACK_UP);
+                    case GENERATION -> this::loseAnEarlierBackup;
                     case MENDED -> this::emptyTheRepository;
                     case DAMAGED_OPEN -> this::openWithWrongValues;
                     case REPAIR_REPORT -> this::damageARunningStoreUnnoticed;
@@ -533,12 +533,29 @@ class ChecksFailTest {
         run.host.excuse(new StoreIOException("reading failed", new IOException("Input/output error")));
     }
 
-    private void emptyTheRepository() {
+    private void hideAStrayFile() {
+        withHealth(true);
+        for (int i = 0; i < 5 * MAX_TRIES; i++) {
+            Operation.LOAD.run(run, dice);
+            run.repairs.damageAndRepair(dice, false);
+        }
+    }
+
+    private void backUpAndEmpty(String directory) {
         while (run.generations.isEmpty()) {
             run.generations.create(dice);
         }
-        SimulatedDirectory files = run.generations.files.directory("files");
+        SimulatedDirectory files = run.generations.files.directory(directory);
         Disks.list(files, "").forEach(name -> Disks.delete(files, name));
+    }
+
+    private void loseAnEarlierBackup() {
+        backUpAndEmpty("backups");
+        repeat(Operation.BACK_UP);
+    }
+
+    private void emptyTheRepository() {
+        backUpAndEmpty("files");
         for (int i = 0; i < MAX_TRIES; i++) {
             run.repairs.damageAndRepair(dice, true);
         }

@@ -1,8 +1,5 @@
 package io.stave.simulation;
 
-import io.stave.engine.repair.SalvagedRestore;
-import io.stave.engine.repair.RepairPlan;
-import io.stave.backup.repository.StoredFile;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -16,11 +13,14 @@ import io.stave.backup.repository.DirectoryTarget;
 import io.stave.backup.repository.Repository;
 import io.stave.backup.repository.StoreBackup;
 import io.stave.backup.repository.StoreRestore;
+import io.stave.backup.repository.StoredFile;
 import io.stave.engine.backup.CheckpointView;
 import io.stave.engine.backup.RunningStore;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.repair.Generation;
+import io.stave.engine.repair.RepairPlan;
+import io.stave.engine.repair.SalvagedRestore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -99,7 +99,7 @@ final class Generations {
         try (Repository repository = open(process)) {
             CheckpointView.Source source =
                     outside ? RunningStore.of(process) : ((CheckpointView.OpenStore) run.host.store()).views();
-            String id = StoreBackup.create(repository, source, Duration.ZERO, (done, total) -> {}, run::log)
+            String id = StoreBackup.create(repository, source, Duration.ZERO, (done, total) -> {}, this::warned)
                     .id();
             run.reachIf(outside, Milestone.BACKUP_FROM_OUTSIDE);
             return id;
@@ -109,6 +109,12 @@ final class Generations {
             run.ledger.failed(Check.NO_EXCEPTION, fault, "no fault explains " + e, e);
             return null;
         }
+    }
+
+    private void warned(String warning) {
+        run.log(warning);
+        run.ledger.make(
+                Check.GENERATION, () -> assertTrue(!knowsStore || !warning.contains("earlier version"), warning));
     }
 
     private @Nullable String whyRefused(Exception e) {
@@ -200,7 +206,7 @@ final class Generations {
                     run.host.access(restored),
                     (done, total) -> {});
             restored = restored.afterCrash(CrashState.syncedOnly());
-            run.reach(Milestone.REPAIRED);
+            run.repairs.record(plan);
             Value[] state = run.repairs.finish(restored, List.of(plan), injury);
             if (mends) {
                 checkMended(state);

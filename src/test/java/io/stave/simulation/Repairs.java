@@ -345,25 +345,28 @@ final class Repairs {
         try {
             RepairPlan plan = SimulatedRepair.run(process, run.host.access(quarantine), backups, announced -> {});
             run.ledger.make(Check.LEAKS, () -> assertEquals(List.of(), process.held(), "after a repair"));
-            run.log("repair: "
-                    + plan.damages().stream()
-                            .map(damage -> damage.file() + " " + damage.reason())
-                            .toList() + ", " + plan.losses().keys() + " keys lost"
-                    + (plan.rebuild() == null
-                            ? ""
-                            : ", rebuilt: " + plan.rebuild().leftovers()
-                                    + plan.rebuild().warnings()));
-            plan.copies().forEach(copy -> run.log(copy.file() + " is from " + copy.generation()));
-            run.reach(Milestone.REPAIRED);
-            run.reachIf(!plan.copies().isEmpty(), Milestone.FILE_FROM_BACKUP);
-            run.reachIf(
-                    plan.damages().stream().anyMatch(damage -> damage.backup() != null), Milestone.RECORD_FROM_BACKUP);
-            run.reachIf(plan.rebuild() != null, Milestone.MANIFEST_REBUILT);
-            run.reachIf(plan.losses().keys() > 0, Milestone.REPAIR_LOST_KEYS);
+            record(plan);
             return plan;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    void record(RepairPlan plan) {
+        run.log("repair: "
+                + plan.damages().stream()
+                        .map(damage -> damage.file() + " " + damage.reason())
+                        .toList() + ", " + plan.losses().keys() + " keys lost"
+                + (plan.rebuild() == null
+                        ? ""
+                        : ", rebuilt: " + plan.rebuild().leftovers()
+                                + plan.rebuild().warnings()));
+        plan.copies().forEach(copy -> run.log(copy.file() + " is from " + copy.generation()));
+        run.reach(Milestone.REPAIRED);
+        run.reachIf(!plan.copies().isEmpty(), Milestone.FILE_FROM_BACKUP);
+        run.reachIf(plan.damages().stream().anyMatch(damage -> damage.backup() != null), Milestone.RECORD_FROM_BACKUP);
+        run.reachIf(plan.rebuild() != null, Milestone.MANIFEST_REBUILT);
+        run.reachIf(plan.losses().keys() > 0, Milestone.REPAIR_LOST_KEYS);
     }
 
     /** Returns the new state. The injury must explain each difference from the model, and the plans must report it. */

@@ -133,7 +133,8 @@ final class ManifestJson {
             String reason = String.valueOf(e.getMessage());
             throw new BackupException(
                     Reason.DAMAGED,
-                    "a backup manifest is damaged: " + reason.substring(0, Math.min(reason.length(), 300)),
+                    "a backup manifest is damaged: " + reason.substring(0, Math.min(reason.length(), 300))
+                            + ". 'stave backup list' shows which backups can be read",
                     e);
         }
     }

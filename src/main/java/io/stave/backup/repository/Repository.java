@@ -55,7 +55,7 @@ public final class Repository implements AutoCloseable {
     /** A longer manifest is held in memory only after it has passed its checksum. */
     private static final int SMALL_DOCUMENT_BYTES = 4 << 20;
 
-    private static final String MARKER = "stave-backups";
+    public static final String MARKER = "stave-backups";
     private static final String SWEPT = "swept";
     private static final String MARK = "Backups of Stave, format ";
     static final String BACKUPS = "backups/";
@@ -104,6 +104,12 @@ public final class Repository implements AutoCloseable {
 
     private void checkMarker(boolean create) {
         if (!isMarked(target)) {
+            if (!list().isEmpty()) { // only the marker is lost, and each manifest states its format too
+                if (create) {
+                    mark();
+                }
+                return;
+            }
             // Another process may be initializing the target concurrently.
             if (!target.isEmpty() && !isMarked(target)) {
                 throw new BackupException(
@@ -113,7 +119,7 @@ public final class Repository implements AutoCloseable {
             if (!create) {
                 throw new BackupException(Reason.ABSENT, "there are no backups in " + target);
             }
-            target.put(MARKER, (MARK + FORMAT + "\n").getBytes(StandardCharsets.US_ASCII));
+            mark();
         }
         byte[] content = reading.bytes(MARKER, SMALL_DOCUMENT_BYTES);
         String mark = content == null ? "" : new String(content, StandardCharsets.US_ASCII).strip();
@@ -124,6 +130,10 @@ public final class Repository implements AutoCloseable {
                             + MARK + FORMAT + "'");
         }
         rejectNewerFormat(Integer.parseInt(mark.substring(MARK.length())));
+    }
+
+    private void mark() {
+        target.put(MARKER, (MARK + FORMAT + "\n").getBytes(StandardCharsets.US_ASCII));
     }
 
     private static boolean isMarked(BackupTarget target) {

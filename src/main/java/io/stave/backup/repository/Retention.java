@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 /**
  * Decides which backups expire. A backup outlives its retention period until a newer <i>good</i> one of the same series
  * replaces it: one whose records were checked, and whose files are all present and not marked as damaged. A backup from
- * after a lossy repair replaces none from before it, which may hold the only copy of the lost records.
+ * after a lossy repair or a rollback replaces none from before it, which may hold the only copy of the lost records.
  */
 public final class Retention {
 
@@ -47,7 +47,9 @@ public final class Retention {
         this.undamaged = undamaged;
     }
 
-    /** {@return the backups that do not expire, because they precede a lossy repair} Reads every manifest. */
+    /**
+     * {@return the backups that do not expire, because they precede a lossy repair or a rollback} Reads every manifest.
+     */
     public static Set<String> keptBeforeRepairs(Repository repository) {
         Retention retention = new Retention(repository.backups(), repository.undamaged());
         Set<String> unused = repository.readEach(Repository.live(retention.listing), retention::add);
@@ -74,6 +76,17 @@ public final class Retention {
         } catch (BackupException e) {
             return Optional.empty(); // the backup itself is complete, and 'stave backup list' has the same information
         }
+    }
+
+    /** Returns a message for the operator, if this backup is the first after a rollback. */
+    static Optional<String> noticeOfRollback(Repository repository, NewBackup created) {
+        List<String> own = repository.list(created.backup().server());
+        int index = own.indexOf(created.id());
+        Backup previous = index < 1 ? null : repository.tryRead(own.get(index - 1));
+        return previous != null && wentBack(previous, created.backup())
+                ? Optional.of("the store is at an earlier version than its backup " + own.get(index - 1)
+                        + ", which is therefore kept until you run 'stave backup delete'")
+                : Optional.empty();
     }
 
     /** Adds a backup. Thread-safe. */
@@ -123,7 +136,9 @@ public final class Retention {
         newestFirst.forEach((id, backup) -> {
             String server = Backup.server(id);
             Summary successor = successors.put(server, backup);
-            if (successor != null && lostBetween(backup.losses, successor.losses)) {
+            if (successor != null
+                    && (lostBetween(backup.losses, successor.losses)
+                            || wentBack(backup.withoutFiles, successor.withoutFiles))) {
                 replacements.remove(server);
                 repaired.add(server);
             }
@@ -150,6 +165,11 @@ public final class Retention {
                 .anyMatch(store -> older.containsKey(store.getKey())
                         ? !store.getValue().equals(older.get(store.getKey()))
                         : !older.containsValue(store.getValue()));
+    }
+
+    /** Whether a library's store was rolled back, for example to a snapshot of its disk. */
+    static boolean wentBack(Backup older, Backup newer) {
+        return newer.isOfStore() && newer.version() < older.version();
     }
 
     private Duration age(String id) {

@@ -79,6 +79,7 @@ public final class StoreBackup {
                 () -> new StoreBackup(repository, source, keep, progress, warnings).run(),
                 e -> warnings.accept("old backups were not deleted: " + e.getMessage()));
         Retention.notice(repository, created).ifPresent(warnings);
+        Retention.noticeOfRollback(repository, created).ifPresent(warnings);
         return created;
     }
 
@@ -97,6 +98,7 @@ public final class StoreBackup {
             try (CheckpointView view = source.open()) {
                 NewBackup created = upload(view, time);
                 if (created != null) {
+                    reported.addAll(view.knownDamage()); // unchanged files were not read
                     warnOfDamage();
                     return created;
                 }
@@ -169,8 +171,8 @@ public final class StoreBackup {
 
     private void warnOfDamage() {
         if (!reported.isEmpty()) {
-            warnings.accept("the backup is complete, but has found damage on the store's disk, in "
-                    + String.join(", ", reported) + ". Check the disk, and run 'stave verify' on the store");
+            warnings.accept("the backup is complete, but the store's disk has damage in " + String.join(", ", reported)
+                    + ". Check the disk, and run 'stave verify' on the store");
         }
     }
 

@@ -14,7 +14,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "delete",
         header = "Delete backups.",
-        description = {"", "Files that no other backup needs are freed a day later.", ""})
+        description = {"", "Files that no other backup needs are freed a day or two later.", ""})
 public final class BackupDeleteCommand extends TargetCommand {
 
     @Parameters(index = "1..*", arity = "1..*", paramLabel = "BACKUP", description = "Backup names or name prefixes.")
@@ -26,6 +26,9 @@ public final class BackupDeleteCommand extends TargetCommand {
 
     @Override
     int run(ProgressReporter progress) throws IOException {
+        if (backups.contains("")) { // as from an unset variable
+            throw usage("BACKUP must not be empty");
+        }
         try (Repository repository = open(false)) {
             for (String id : backups.stream().map(repository::find).toList()) {
                 repository.delete(id);

@@ -32,24 +32,26 @@ public final class BackupListCommand extends TargetCommand {
         try (Repository repository = open(false)) {
             List<String> ids = repository.list();
             Map<String, String[]> rows = new ConcurrentSkipListMap<>();
-            AtomicBoolean repaired = new AtomicBoolean();
+            AtomicBoolean mayBeKept = new AtomicBoolean();
             Set<String> damaged = repository.readEach(ids, (id, backup) -> {
                 rows.put(id, row(id, backup));
-                if (backup.followsLossyRepair()) {
-                    repaired.set(true);
+                if (backup.followsLossyRepair() || backup.isOfStore()) {
+                    mayBeKept.set(true);
                 }
             });
-            if (repaired.get()) {
+            if (mayBeKept.get()) {
                 Retention.keptBeforeRepairs(repository).stream()
                         .map(rows::get)
                         .filter(Objects::nonNull)
-                        .forEach(row -> row[row.length - 1] = "until deleted: precedes a lossy repair");
+                        .forEach(row -> row[row.length - 1] = "until deleted: precedes a lossy repair or a rollback");
             }
             damaged.forEach(id -> rows.put(id, new String[] {id, "damaged", "", "", "", ""}));
             TextTable table = new TextTable("BACKUP", "TIME", ">SIZE", ">VERSION", "OF", "KEPT");
             rows.values().forEach(table::row);
             if (!table.isEmpty()) {
                 table.lines(terminal.outStyle()).forEach(this::print);
+            } else {
+                warn("there are no backups in " + repository);
             }
             return ExitCode.OK;
         }

@@ -5,9 +5,7 @@ import io.stave.backup.repository.BackupGenerations;
 import io.stave.backup.repository.Repository;
 import io.stave.backup.repository.StoreRestore;
 import io.stave.cli.commands.RepairFindings;
-import io.stave.cli.commands.RepairPrinter;
 import io.stave.cli.commands.RepairedStore;
-import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.ServerSupport;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.ProgressReporter;
@@ -15,8 +13,6 @@ import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Text;
 import io.stave.cli.terminal.Units;
-import io.stave.engine.repair.RepairPlan;
-import io.stave.engine.repair.SalvagedRestore;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -123,11 +119,8 @@ public final class BackupRestoreCommand extends TargetCommand {
             Repository repository, String id, Backup found, String source, Path into, ProgressReporter progress)
             throws IOException {
         BackupGenerations all = new BackupGenerations(repository, repository.list());
-        RepairPlan plan = SalvagedRestore.into(into, all.store(id, found, source), all, progress::at);
-        RepairFindings findings = RepairedStore.salvaged(into, plan);
-        progress.close();
-        new RepairPrinter(new ReportPrinter(terminal.out(), terminal.outStyle()), ByteEncoding.AUTO)
-                .showSalvage(findings);
+        ReportPrinter printer = new ReportPrinter(terminal.out(), terminal.outStyle());
+        RepairFindings findings = RepairedStore.salvage(into, all.store(id, found, source), all, progress, printer);
         exitCode = Math.max(exitCode, findings.exitCode());
     }
 

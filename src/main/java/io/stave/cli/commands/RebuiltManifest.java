@@ -41,7 +41,7 @@ public record RebuiltManifest(
                 rebuild.missingSegments());
     }
 
-    void show(ReportPrinter printer, ByteEncoding encoding) {
+    void show(ReportPrinter printer, ByteEncoding encoding, int maxKeys) {
         printer.heading(ManifestFile.NAME);
         printer.line("damage", Text.safe(reason));
         printer.line("rebuilt from", Units.counted(intactSegments, "intact segment"));
@@ -55,6 +55,6 @@ public record RebuiltManifest(
         printer.heading("undecided keys");
         printer.line("The files cannot tell whether these keys were deleted before a merge, so they are left absent.");
         printer.line("'stave segment dump' reads their values from the files in quarantine.");
-        ReportedKey.show(undecided, printer, encoding);
+        ReportedKey.show(undecided, printer, encoding, maxKeys);
     }
 }

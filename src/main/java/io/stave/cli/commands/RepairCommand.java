@@ -1,5 +1,7 @@
 package io.stave.cli.commands;
 
+import io.stave.BackupException;
+import io.stave.BackupException.Reason;
 import io.stave.Options;
 import io.stave.Stave;
 import io.stave.backup.repository.BackupGenerations;
@@ -94,7 +96,11 @@ public final class RepairCommand extends ReportingCommand<RepairFindings> {
         if (checkpoint == null) {
             try (Repository repository = BackupTargets.open("--from", from, false)) {
                 List<String> ids = backup == null ? repository.list() : List.of(repository.find(backup));
-                return repair(new BackupGenerations(repository, ids), progress);
+                BackupGenerations generations = new BackupGenerations(repository, ids);
+                if (!generations.iterator().hasNext()) {
+                    throw new BackupException(Reason.ABSENT, "there is no backup that can be read in " + repository);
+                }
+                return repair(generations, progress);
             }
         } else if (backup != null || Files.isSameFile(checkpoint, store)) {
             throw usage(from + (backup == null ? " is the store itself" : " is a checkpoint, which has no --backup"));
@@ -141,7 +147,7 @@ public final class RepairCommand extends ReportingCommand<RepairFindings> {
 
     @Override
     protected void show(RepairFindings found, ReportPrinter printer) {
-        new RepairPrinter(printer, bytes.form()).show(found);
+        new RepairPrinter(printer, bytes.form(), RepairPrinter.MAX_KEYS_SHOWN).show(found);
         if (from == null
                 && !found.done()
                 && (found.lostKeys() > 0 || !found.segments().isEmpty())) {

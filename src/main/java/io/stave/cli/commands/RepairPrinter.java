@@ -14,30 +14,29 @@ import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Objects;
 
 /** Prints the {@link RepairFindings} for an operator. */
-public final class RepairPrinter {
+final class RepairPrinter {
 
     static final int MAX_KEYS_SHOWN = 50;
 
     private final ReportPrinter printer;
     private final ByteEncoding form;
+    private final int maxKeys;
 
-    public RepairPrinter(ReportPrinter printer, ByteEncoding form) {
+    RepairPrinter(ReportPrinter printer, ByteEncoding form, int maxKeys) {
         this.printer = printer;
         this.form = form;
+        this.maxKeys = maxKeys;
     }
 
-    /** Prints the result of a restore with {@code --salvage}. */
-    public void showSalvage(RepairFindings found) {
-        if (!found.isEmpty()) {
-            show(found);
-            return;
-        }
-        Style style = printer.style();
-        printer.line(style.good(style.tick()) + " nothing is damaged: " + Text.safe(found.store()) + " has all "
-                + Units.counted(Objects.requireNonNull(found.keys()), "key"));
+    /** Prints what a restore with {@code --salvage} has found, with all keys, since it cannot be run again for them. */
+    static void showSalvage(RepairFindings found, ReportPrinter printer) {
+        RepairPrinter all = new RepairPrinter(printer, ByteEncoding.AUTO, Integer.MAX_VALUE);
+        all.showDamage(found);
+        printer.heading("salvage");
+        printer.line("lost in total", total(found));
+        printer.flush();
     }
 
     void show(RepairFindings found) {
@@ -45,10 +44,15 @@ public final class RepairPrinter {
         if (found.isEmpty()) {
             printer.line(style.good(style.tick())
                     + " nothing to repair: the MANIFEST and all segments and blobs are intact");
-            return;
+        } else {
+            showDamage(found);
+            showOutcome(found);
         }
+    }
+
+    private void showDamage(RepairFindings found) {
         if (found.manifest() != null) {
-            found.manifest().show(printer, form);
+            found.manifest().show(printer, form, maxKeys);
         }
         if (!found.hints().isEmpty()) {
             printer.heading("damaged hints");
@@ -81,13 +85,13 @@ public final class RepairPrinter {
             printer.heading("missing or damaged blobs");
             printer.line(
                     "The values of these keys are in files that are missing or damaged, so the repair deletes the keys.");
-            ReportedKey.show(found.blobs(), printer, form);
+            ReportedKey.show(found.blobs(), printer, form, maxKeys);
         }
         if (!found.unconfirmed().isEmpty()) {
             printer.heading("unconfirmed keys");
             printer.line("These keys are kept, but may have been deleted: not all later writes are in the files.");
             printer.line("If they come from a backup, also check their values.");
-            ReportedKey.show(found.unconfirmed(), printer, form);
+            ReportedKey.show(found.unconfirmed(), printer, form, maxKeys);
         }
         if (!found.mayHaveHeldDrops().isEmpty()) {
             printer.heading("possibly lost drops");
@@ -95,6 +99,10 @@ public final class RepairPrinter {
             printer.line("If the application drops key spaces or ranges, check that they are still gone.");
             found.mayHaveHeldDrops().forEach(segment -> printer.line("segment", segment));
         }
+    }
+
+    private void showOutcome(RepairFindings found) {
+        Style style = printer.style();
         printer.heading(found.done() ? "repaired" : "a repair would do this; nothing was changed");
         printer.line("lost in total", total(found));
         String quarantine = Text.safe(found.store()) + "/" + Repair.QUARANTINE;
@@ -149,6 +157,9 @@ public final class RepairPrinter {
         if (unlisted > 0) {
             total += ", and unknown keys in " + Units.counted(unlisted, "segment");
         }
+        if (!found.unconfirmed().isEmpty()) {
+            total += "; " + Units.counted(found.unconfirmed().size(), "key") + " unconfirmed";
+        }
         if (!found.mayHaveHeldDrops().isEmpty()) {
             total += "; dropped keys may be back";
         }
@@ -168,7 +179,7 @@ public final class RepairPrinter {
             printer.line("keys", "unknown (no hint lists them); older or deleted values may reappear");
             return;
         }
-        for (RepairFindings.Key key : keys.subList(0, Math.min(MAX_KEYS_SHOWN, keys.size()))) {
+        for (RepairFindings.Key key : keys.subList(0, Math.min(maxKeys, keys.size()))) {
             printer.line(
                     key.tombstone() ? "restored" : "lost key",
                     KeySpaces.readable(key.key(), form)
@@ -178,11 +189,13 @@ public final class RepairPrinter {
                                                     ? ", a tombstone: the deletion holds"
                                                     : ": lost, unless it was overwritten since")));
         }
-        if (keys.size() > MAX_KEYS_SHOWN) {
-            printer.line("", "and " + Units.count(keys.size() - MAX_KEYS_SHOWN) + " more: --json lists them all");
+        if (keys.size() > maxKeys) {
+            printer.line("", "and " + Units.count(keys.size() - maxKeys) + " more: --json lists them all");
         }
         if (keys.isEmpty() && !segment.lost().isEmpty()) {
-            printer.line("keys", "none: the lost records had been overwritten, deleted, dropped or copied");
+            printer.line(
+                    "keys",
+                    "none: the lost records had been overwritten, deleted or dropped, or another file has them");
         }
     }
 }

@@ -7,10 +7,14 @@ import io.stave.Stave;
 import io.stave.WriteOptions;
 import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.terminal.ExitCode;
+import io.stave.cli.terminal.ProgressReporter;
+import io.stave.cli.terminal.ReportPrinter;
 import io.stave.engine.ReadOnlyEngine;
+import io.stave.engine.repair.Generation;
 import io.stave.engine.repair.HintRebuild;
 import io.stave.engine.repair.KeyRecord;
 import io.stave.engine.repair.RepairPlan;
+import io.stave.engine.repair.SalvagedRestore;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -37,8 +41,29 @@ public final class RepairedStore {
         }
     }
 
-    /** Completes a salvaged store. The exit code shows whether it has lost anything. */
-    public static RepairFindings salvaged(Path store, RepairPlan plan) throws IOException {
+    /**
+     * Salvages a backup into a new store, and prints the losses before that store can be opened. The exit code shows
+     * whether there are any.
+     */
+    public static RepairFindings salvage(
+            Path store,
+            Generation source,
+            Iterable<Generation> others,
+            ProgressReporter progress,
+            ReportPrinter printer)
+            throws IOException {
+        RepairPlan plan = SalvagedRestore.into(store, source, others, new SalvagedRestore.Progress() {
+            @Override
+            public void at(long done, long total) {
+                progress.at(done, total);
+            }
+
+            @Override
+            public void planned(RepairPlan found) {
+                progress.close();
+                RepairPrinter.showSalvage(RepairFindings.of(store, found, null, ByteEncoding.AUTO, 0), printer);
+            }
+        });
         try (Stave opened =
                 Stave.open(store, Options.defaults().createIfMissing(false).mergePolicy(MergePolicy.manual()))) {
             deleteKeysWithoutBlob(opened, plan);

@@ -16,18 +16,16 @@ public record ReportedKey(String key, long version, String file, long offset) {
                 .toList();
     }
 
-    static void show(List<ReportedKey> keys, ReportPrinter printer, ByteEncoding encoding) {
-        for (ReportedKey put : keys.subList(0, Math.min(RepairPrinter.MAX_KEYS_SHOWN, keys.size()))) {
+    static void show(List<ReportedKey> keys, ReportPrinter printer, ByteEncoding encoding, int maxKeys) {
+        for (ReportedKey put : keys.subList(0, Math.min(maxKeys, keys.size()))) {
             printer.line(
                     "key",
                     KeySpaces.readable(put.key, encoding)
                             + printer.style()
                                     .dim("  " + put.file + (put.offset == 0 ? "" : " at offset " + put.offset)));
         }
-        if (keys.size() > RepairPrinter.MAX_KEYS_SHOWN) {
-            printer.line(
-                    "",
-                    "and " + Units.count(keys.size() - RepairPrinter.MAX_KEYS_SHOWN) + " more: --json lists them all");
+        if (keys.size() > maxKeys) {
+            printer.line("", "and " + Units.count(keys.size() - maxKeys) + " more: --json lists them all");
         }
     }
 }

@@ -2,14 +2,14 @@ package io.stave.cli.commands;
 
 import io.stave.CheckpointReport;
 import io.stave.Stave;
-import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.ReportingCommand;
 import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Terminal;
+import io.stave.cli.terminal.Text;
+import io.stave.cli.terminal.Units;
 import io.stave.engine.repair.CheckpointGenerations;
 import io.stave.engine.repair.Generation;
-import io.stave.engine.repair.SalvagedRestore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -75,17 +75,21 @@ public final class RestoreCommand extends ReportingCommand<Record> {
         }
     }
 
-    private static RepairFindings salvage(Path checkpoint, Path target, ProgressReporter progress) throws IOException {
+    private RepairFindings salvage(Path checkpoint, Path target, ProgressReporter progress) throws IOException {
         try (CheckpointGenerations generations = CheckpointGenerations.open(checkpoint)) {
             Generation source = generations.iterator().next();
-            return RepairedStore.salvaged(target, SalvagedRestore.into(target, source, generations, progress::at));
+            ReportPrinter printer = isJson()
+                    ? new ReportPrinter(terminal.err(), terminal.errStyle())
+                    : new ReportPrinter(terminal.out(), terminal.outStyle());
+            return RepairedStore.salvage(target, source, generations, progress, printer);
         }
     }
 
     @Override
     protected void show(Record report, ReportPrinter printer) {
         if (report instanceof RepairFindings findings) {
-            new RepairPrinter(printer, ByteEncoding.AUTO).showSalvage(findings);
+            printer.line("Restored " + Units.counted(Objects.requireNonNull(findings.keys()), "key") + " to "
+                    + Text.safe(findings.store()));
         } else {
             CheckpointCommand.printReport((CheckpointReport) report, printer);
         }

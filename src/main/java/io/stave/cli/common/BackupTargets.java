@@ -8,6 +8,7 @@ import io.stave.cli.terminal.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Interprets the address of a backup target: a directory, or {@code s3://BUCKET/PREFIX}. */
@@ -35,7 +36,11 @@ public final class BackupTargets {
     /** Returns the directory if it holds a checkpoint or a store rather than backups. */
     public static @Nullable Path asCheckpoint(String option, String address) throws IOException {
         Path directory = directory(option, address);
-        return directory != null && Files.isDirectory(directory) && StorePaths.isStore(directory) ? directory : null;
+        // Backups stay usable if a store was created among them by mistake.
+        boolean other = directory != null
+                && Files.isDirectory(directory)
+                && !Files.exists(directory.resolve(Repository.MARKER));
+        return other && StorePaths.isStore(Objects.requireNonNull(directory)) ? directory : null;
     }
 
     /** See {@link Repository#open(Path, boolean)}. */

@@ -41,6 +41,10 @@ public abstract class ReportingCommand<F extends Record> extends StoreCommand {
     /** Computes the result without printing it. */
     protected abstract F find(ProgressReporter progress) throws IOException;
 
+    protected final boolean isJson() {
+        return json;
+    }
+
     /** Returns the record that {@code --json} prints. */
     protected Record document(F findings) {
         return findings;

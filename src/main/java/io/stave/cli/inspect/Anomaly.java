@@ -304,6 +304,14 @@ public record Anomaly(
                 Severity.HARMLESS, file, tail.end(), tail.expected(), tail.actual(), recovery, "none needed");
     }
 
+    /** A blob that the MANIFEST marks as damaged. */
+    static Anomaly markedBlob(String file) {
+        return lost(
+                new CorruptionException(file, 0, "an intact blob", "one in which the store has found damage"),
+                "none: opening the store does not read blobs; reading its key fails",
+                "run 'stave verify', which names the key and the remedy");
+    }
+
     /** A damaged or missing blob for the given key. */
     static Anomaly blob(CorruptionException damage, byte[] key) {
         String recovery = "none: opening the store does not read blobs; reading the key "

@@ -13,6 +13,7 @@ import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.StorePaths;
 import io.stave.cli.terminal.ProgressReporter;
 import io.stave.engine.ReadOnlyEngine;
+import io.stave.engine.format.blob.BlobNames;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.hint.HintReader;
@@ -116,6 +117,7 @@ public final class StoreInspector {
         List<StoreFindings.Segment> segments =
                 stats.segments().stream().map(segment -> segment(segment, view)).toList();
         verifyHints(view, recovery.report());
+        addKnownDamage(view);
         ImageFindings image = ImageFindings.find(view.directory(), anomalies);
         return new StoreFindings(
                 store.toString(),
@@ -139,6 +141,16 @@ public final class StoreInspector {
                 planMerge(opened, stats),
                 recovery,
                 List.copyOf(anomalies));
+    }
+
+    /** Adds what the writer has found in blobs, which this does not read. */
+    private void addKnownDamage(StoreView view) {
+        for (long id : view.manifest().damagedBlobs()) {
+            String name = BlobNames.blob(id);
+            if (anomalies.stream().noneMatch(anomaly -> anomaly.file().equals(name))) {
+                anomalies.add(Anomaly.markedBlob(name));
+            }
+        }
     }
 
     private static StoreFindings.@Nullable Scrub scrub(StoreView view, Instant now) {

@@ -40,6 +40,10 @@ public final class ReportPrinter {
         out.println((INDENT + text).stripTrailing());
     }
 
+    public void flush() {
+        out.flush();
+    }
+
     public void table(TextTable table) {
         if (!table.isEmpty()) {
             table.lines(style).forEach(this::line);

@@ -1,6 +1,7 @@
 package io.stave.engine.backup;
 
 import io.stave.CheckpointFile;
+import io.stave.engine.format.blob.BlobNames;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ListedSegment;
@@ -24,6 +25,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A checkpoint that is never written. Its segments, hints and blobs are read where the store has them, and only its
@@ -75,6 +77,7 @@ public final class CheckpointView extends ReadOnlyFiles {
     private final Files files;
     private final StoreId source;
     private final List<StoreId> origins;
+    private final List<String> knownDamage;
     private final FileIdentities identities = new FileIdentities();
 
     /** What follows these lengths is not part of the checkpoint. */
@@ -87,6 +90,12 @@ public final class CheckpointView extends ReadOnlyFiles {
         this.files = files;
         this.source = source.storeId();
         this.origins = source.origins();
+        this.knownDamage = Stream.concat(
+                        source.segments().stream()
+                                .filter(ListedSegment::damaged)
+                                .map(segment -> SegmentNames.segment(segment.id())),
+                        source.damagedBlobs().stream().map(BlobNames::blob))
+                .toList();
         this.manifest = CheckpointManifest.of(source, segments, version);
         segments.forEach(segment -> lengths.put(SegmentNames.segment(segment.id()), segment.length()));
     }
@@ -99,6 +108,11 @@ public final class CheckpointView extends ReadOnlyFiles {
     /** The stores and checkpoints that it descends from. */
     public List<StoreId> origins() {
         return origins;
+    }
+
+    /** The files that the store has marked as damaged. */
+    public List<String> knownDamage() {
+        return knownDamage;
     }
 
     public Manifest manifest() {

@@ -32,8 +32,8 @@ import java.util.concurrent.ConcurrentHashMap;
 /** The files of one view of a {@link RunningStore}. They stay readable because they are held open. */
 final class HeldFiles implements CheckpointView.Files {
 
-    /** Well below the usual limits on file descriptors. */
-    static final int MAX_HELD_BLOBS = 2048;
+    /** Half of the lowest usual limit on file descriptors. */
+    static final int MAX_HELD_BLOBS = 512;
 
     private final StoreDirectory directory;
     private final Map<String, CheckpointFile> knownBlobs;

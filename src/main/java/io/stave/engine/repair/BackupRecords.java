@@ -140,7 +140,11 @@ final class BackupRecords {
             }
         }
         // An older backup has nothing more for a gap, except for garbage.
-        if (whole && own && manifest != null && !hasDiverged(manifest, manifest.lastSealedSequence())) {
+        if (whole
+                && own
+                && !generation.isLater()
+                && manifest != null
+                && !hasDiverged(manifest, manifest.lastSealedSequence())) {
             gaps.clear();
         }
     }
@@ -172,7 +176,8 @@ final class BackupRecords {
         SequenceSet skipped = new SequenceSet();
         try {
             salvage.walk(record -> {
-                if (!accepts(record, manifest, related, name)) {
+                if ((generation.isLater() && !wanted.contains(record.sequence()))
+                        || !accepts(record, manifest, related, name)) {
                     skipped.add(record.sequence());
                 }
             });
@@ -180,7 +185,7 @@ final class BackupRecords {
             return false;
         }
         for (Drop drop : salvage.drops()) {
-            if (gapAt(drop.sequence()) != null && isOwn(manifest, drop.sequence())) {
+            if (!generation.isLater() && gapAt(drop.sequence()) != null && isOwn(manifest, drop.sequence())) {
                 // Without a home, it gets a new one. The store's segment of this id may lack its record.
                 drops.put(drop.sequence(), new Drop(drop.range(), drop.silent(), drop.sequence(), NO_HOME, 0));
             }

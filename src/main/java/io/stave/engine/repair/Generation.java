@@ -15,8 +15,14 @@ import org.jspecify.annotations.Nullable;
  * it may be that of another store.
  *
  * @param name identifies it to the operator
+ * @param isLater whether it is newer than the backup that is being salvaged. Then it supplies only what is known to be
+ *     lost, since the rest may have been written afterwards
  */
-public record Generation(String name, StoreDirectory files) {
+public record Generation(String name, StoreDirectory files, boolean isLater) {
+
+    public Generation(String name, StoreDirectory files) {
+        this(name, files, false);
+    }
 
     /** Returns null if it is damaged or missing. */
     @Nullable
@@ -36,6 +42,16 @@ public record Generation(String name, StoreDirectory files) {
         return SegmentDiscovery.of(files).segments().values().stream()
                 .map(found -> ListedSegment.active(found.storeId(), found.id(), 0))
                 .toList();
+    }
+
+    /** Whether it has a common ancestor with a store, and so can hold any of its records. */
+    boolean isRelatedTo(Manifest store) throws IOException {
+        Manifest manifest = manifest();
+        return (manifest != null
+                        && (store.knows(manifest.storeId())
+                                || manifest.origins().stream().anyMatch(store::knows)
+                                || store.history().sharesWith(manifest.history(), manifest.lastSealedSequence())))
+                || segments(manifest).stream().anyMatch(segment -> store.knows(segment.storeId()));
     }
 
     /** Whether a checkpoint was taken of this very store. */

@@ -403,6 +403,9 @@ final class RebuildInspection {
             lastId = Math.max(lastId, merged.segmentIdCeiling());
         }
         stores.addAll(files.writers());
+        if (merged != null) {
+            stores.addAll(merged.origins()); // they identify the backups from before a restore
+        }
         StoreId storeId =
                 stores.isEmpty() ? StoreId.random() : stores.iterator().next();
         stores.remove(storeId);

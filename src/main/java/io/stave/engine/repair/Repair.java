@@ -1,5 +1,6 @@
 package io.stave.engine.repair;
 
+import io.stave.BackupException;
 import io.stave.StoreFullException;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.blob.BlobNames;
@@ -96,8 +97,24 @@ public final class Repair {
     /** The same with backups, which are searched in order for what the store has lost. */
     public static RepairPlan plan(Path store, Iterable<Generation> backups) throws IOException {
         try (StoreDirectory directory = ReadOnlyDirectory.open(store)) {
-            return Mending.plan(directory, Repair::plan, backups);
+            return checkRelated(Mending.plan(directory, Repair::plan, backups), backups);
         }
+    }
+
+    /** A repair with the wrong backups would give up records that the right ones have. */
+    private static RepairPlan checkRelated(RepairPlan plan, Iterable<Generation> backups) throws IOException {
+        if (!plan.hasLosses() || !backups.iterator().hasNext()) {
+            return plan;
+        }
+        for (Generation backup : backups) {
+            if (backup.isRelatedTo(plan.manifest())) {
+                return plan;
+            }
+        }
+        throw new BackupException(
+                BackupException.Reason.FOREIGN,
+                "these backups are of another store, so the repair would lose records. Nothing was changed. Check both"
+                        + " paths, or repair the store without backups");
     }
 
     /** Returns those of the named segments whose corrupt records are all dead. Reads every record. */
@@ -160,7 +177,7 @@ public final class Repair {
             throws IOException {
         try (StoreDirectory directory = RealDirectory.open(store);
                 StoreLock lock = StoreLock.acquire(directory)) {
-            RepairPlan plan = Mending.plan(directory, RepairInspection::plan, backups);
+            RepairPlan plan = checkRelated(Mending.plan(directory, RepairInspection::plan, backups), backups);
             if (approve.test(plan)) {
                 execute(directory, plan);
             }

@@ -16,6 +16,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,9 +28,13 @@ public final class SalvagedRestore {
     /** The unit in which a disk loses data. */
     private static final int PAGE = 4096;
 
-    /** Progress callback, in files. */
+    /** Observes a salvage. */
     public interface Progress {
+        /** Counts files. */
         void at(long done, long total);
+
+        /** Receives the losses while the directory is not yet a store, so that none exists with unreported ones. */
+        default void planned(RepairPlan plan) {}
     }
 
     private SalvagedRestore() {}
@@ -45,7 +50,7 @@ public final class SalvagedRestore {
     /**
      * Returns what the repair has done. The caller must delete the keys whose blobs are lost.
      *
-     * @param others supply what {@code source} has lost
+     * @param others supply what {@code source} has lost; newest first, and including it
      * @throws IllegalArgumentException if the directory holds a store, or the source holds none that was closed
      */
     public static RepairPlan run(
@@ -68,11 +73,25 @@ public final class SalvagedRestore {
                     files -> manifest == null
                             ? RebuildInspection.plan(files, "the backup has none that is intact")
                             : RepairInspection.plan(files, manifest),
-                    others);
+                    manifest == null ? markLater(others, source) : others);
+            progress.planned(plan);
             Repair.execute(directory, plan);
             target.finish();
             return plan;
         }
+    }
+
+    /** Without a MANIFEST, nothing else shows where the source ends. */
+    private static Iterable<Generation> markLater(Iterable<Generation> newestFirst, Generation source) {
+        return () -> {
+            boolean[] reached = {false};
+            return StreamSupport.stream(newestFirst.spliterator(), false)
+                    .map(other -> {
+                        reached[0] |= other.name().equals(source.name());
+                        return new Generation(other.name(), other.files(), !reached[0]);
+                    })
+                    .iterator();
+        };
     }
 
     private static boolean holdsData(String name) {

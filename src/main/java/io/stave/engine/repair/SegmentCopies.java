@@ -155,6 +155,7 @@ final class SegmentCopies {
         for (Generation generation : generations) {
             Manifest manifest = generation.manifest();
             if (manifest != null
+                    && !generation.isLater()
                     && Generation.isOf(plan.manifest(), manifest)
                     && !hasDiverged(store, generation, manifest)) {
                 Manifest merged = SegmentDiscovery.of(store).withNewestList().merged();

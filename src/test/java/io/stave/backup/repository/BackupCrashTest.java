@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.BackupException;
 import io.stave.BackupException.Reason;
+import io.stave.CorruptionException;
 import io.stave.Options;
 import io.stave.Stave;
 import io.stave.StaveException;
@@ -18,6 +19,8 @@ import io.stave.engine.io.FileTree;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.repair.Generation;
+import io.stave.engine.repair.RepairPlan;
 import io.stave.engine.repair.SalvagedRestore;
 import io.stave.engine.repair.SimulatedRepair;
 import io.stave.engine.support.TestSettings;
@@ -223,10 +226,22 @@ class BackupCrashTest {
         Repository repository = backups.repository();
         BackupGenerations all = new BackupGenerations(repository, repository.list());
         monday.remove(3);
-        assertResumes(
-                files -> SalvagedRestore.run(
-                        all.store(first, repository.read(first), Backup.STORE), all, files, (done, total) -> {}),
-                monday);
+        Generation source = all.store(first, repository.read(first), Backup.STORE);
+        assertResumes(into -> SalvagedRestore.run(source, all, into, (done, total) -> {}), monday);
+
+        SimulatedDirectory files = new SimulatedDirectory();
+        List<Long> reported = new ArrayList<>();
+        SalvagedRestore.run(source, all, files, new SalvagedRestore.Progress() {
+            @Override
+            public void at(long done, long total) {}
+
+            @Override
+            public void planned(RepairPlan plan) {
+                assertThrows(CorruptionException.class, () -> content(files));
+                reported.add(plan.losses().keys());
+            }
+        });
+        assertEquals(List.of(1L), reported);
     }
 
     @ParameterizedTest
