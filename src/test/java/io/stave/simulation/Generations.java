@@ -231,6 +231,10 @@ final class Generations {
         return copy;
     }
 
+    boolean knowsStore() {
+        return knowsStore;
+    }
+
     void storeReplaced() {
         knowsStore = false;
     }

@@ -149,8 +149,7 @@ final class Repairs {
         damageAndRepair(dice, !run.generations.isEmpty() && !dice.oneIn(4));
     }
 
-    void damageAndRepair(Dice dice, boolean mends) {
-        Iterable<Generation> backups = mends ? run.generations.all() : List.of();
+    void damageAndRepair(Dice dice, boolean hasBackups) {
         boolean scheduled = dice.oneIn(2);
         byte[] earlierManifest = Disks.read(run.host.copy(), ManifestFile.NAME);
         if (scheduled) {
@@ -172,6 +171,9 @@ final class Repairs {
         if (injury.isEmpty() && !injury.hasLostManifest() && dice.oneIn(2)) {
             injury.putBackManifest(earlierManifest);
         }
+        // Without its MANIFEST, a store that was rolled back looks like one that has lost its newest segments.
+        boolean mends = hasBackups && (run.generations.knowsStore() || !(injury.hasLostManifest() || injury.hasStaleManifest()));
+        Iterable<Generation> backups = mends ? run.generations.all() : List.of();
         List<RepairPlan> plans = new ArrayList<>();
         if (dice.oneIn(2)) {
             openDamaged(damaged.afterCrash(CrashState.everything()), injury);

@@ -130,7 +130,7 @@ final class BackupRecords {
         boolean own = Generation.isOf(plan.manifest(), manifest);
         boolean whole = manifest != null;
         for (ListedSegment segment : generation.segments(manifest)) {
-            String identity = segment.storeId() + " " + segment.id() + " " + segment.digest() + " " + own;
+            String identity = segment.storeId() + " " + segment.id() + " " + segment.digest() + " " + own + " " + generation.isLater();
             if (!searched.contains(identity) && mayHaveLostRecords(generation, segment)) {
                 boolean intact = take(generation, manifest, segment);
                 whole &= intact;
