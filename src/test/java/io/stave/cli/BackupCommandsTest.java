@@ -180,14 +180,19 @@ class BackupCommandsTest {
         assertMentions(run(ExitCode.OK, "backup", "create", "--store", store, target), "damage", ".blob");
     }
 
-    @Test
-    void backupFromBeforeARollbackIsKept() throws IOException {
+    private Path snapshot() throws IOException {
         Path snapshot = Files.createDirectory(root.resolve("snapshot"));
         try (Stream<Path> files = Files.list(store)) {
             for (Path file : files.toList()) {
                 Files.copy(file, snapshot.resolve(file.getFileName()));
             }
         }
+        return snapshot;
+    }
+
+    @Test
+    void backupFromBeforeARollbackIsKept() throws IOException {
+        Path snapshot = snapshot();
         Shop.write(store, "tuesday", 0, 5);
         run(ExitCode.OK, "backup", "create", "--keep=1s", "--store", store, target);
         assertMentions(run(ExitCode.OK, "backup", "create", "--store", snapshot, target), "earlier version");
@@ -207,6 +212,21 @@ class BackupCommandsTest {
         Files.delete(old.stream().min(Comparator.naturalOrder()).orElseThrow());
         run(ExitCode.OK, "repair", "--from", checkpoint, store);
         assertEquals(content, Shop.content(store));
+    }
+
+    @Test
+    void rebuildTakesNoWritesThatARollbackHasAbandoned() throws IOException {
+        Path snapshot = snapshot();
+        Shop.write(store, "tuesday", 0, 1);
+        try (Stave open = Stave.open(store, Shop.OPTIONS)) {
+            Shop.write(open, "tuesday", 0, Shop.KEYS);
+            open.merge();
+        }
+        backUp();
+        content = Shop.write(snapshot, "friday", 1, 3);
+        Files.delete(snapshot.resolve("MANIFEST"));
+        run(ExitCode.OK, "repair", "--from", target, snapshot);
+        assertEquals(content, Shop.content(snapshot));
     }
 
     @Test

@@ -105,7 +105,8 @@ final class Injury {
                 }
             }
         });
-        if (dice.oneIn(2)) {
+        // A repair leaves a damaged blob alone once it has expired, and the clock may be set back.
+        if (dice.oneIn(2) || run.configuration.expiringPercent() > 0) {
             delete(blob);
         } else {
             run.repairs.flip(files, blob, dice);

@@ -172,7 +172,8 @@ final class Repairs {
             injury.putBackManifest(earlierManifest);
         }
         // Without its MANIFEST, a store that was rolled back looks like one that has lost its newest segments.
-        boolean mends = hasBackups && (run.generations.knowsStore() || !(injury.hasLostManifest() || injury.hasStaleManifest()));
+        boolean mends = hasBackups
+                && (run.generations.knowsStore() || !(injury.hasLostManifest() || injury.hasStaleManifest()));
         Iterable<Generation> backups = mends ? run.generations.all() : List.of();
         List<RepairPlan> plans = new ArrayList<>();
         if (dice.oneIn(2)) {

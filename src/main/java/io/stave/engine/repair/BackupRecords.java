@@ -63,6 +63,9 @@ final class BackupRecords {
     private final DoubtfulPuts doubtful = new DoubtfulPuts();
     private final Map<Long, Drop> drops = new TreeMap<>();
 
+    /** Whether the generation that is being searched must not fill gaps. */
+    private boolean onlyWanted;
+
     private BackupRecords(StoreDirectory store, RepairPlan plan) {
         this.store = store;
         this.plan = plan;
@@ -129,8 +132,10 @@ final class BackupRecords {
         Manifest manifest = generation.manifest();
         boolean own = Generation.isOf(plan.manifest(), manifest);
         boolean whole = manifest != null;
+        onlyWanted = generation.mayHaveOtherWrites(store, plan);
         for (ListedSegment segment : generation.segments(manifest)) {
-            String identity = segment.storeId() + " " + segment.id() + " " + segment.digest() + " " + own + " " + generation.isLater();
+            String identity =
+                    segment.storeId() + " " + segment.id() + " " + segment.digest() + " " + own + " " + onlyWanted;
             if (!searched.contains(identity) && mayHaveLostRecords(generation, segment)) {
                 boolean intact = take(generation, manifest, segment);
                 whole &= intact;
@@ -140,11 +145,7 @@ final class BackupRecords {
             }
         }
         // An older backup has nothing more for a gap, except for garbage.
-        if (whole
-                && own
-                && !generation.isLater()
-                && manifest != null
-                && !hasDiverged(manifest, manifest.lastSealedSequence())) {
+        if (whole && own && !onlyWanted && manifest != null && !hasDiverged(manifest, manifest.lastSealedSequence())) {
             gaps.clear();
         }
     }
@@ -176,8 +177,7 @@ final class BackupRecords {
         SequenceSet skipped = new SequenceSet();
         try {
             salvage.walk(record -> {
-                if ((generation.isLater() && !wanted.contains(record.sequence()))
-                        || !accepts(record, manifest, related, name)) {
+                if ((onlyWanted && !wanted.contains(record.sequence())) || !accepts(record, manifest, related, name)) {
                     skipped.add(record.sequence());
                 }
             });
@@ -185,7 +185,7 @@ final class BackupRecords {
             return false;
         }
         for (Drop drop : salvage.drops()) {
-            if (!generation.isLater() && gapAt(drop.sequence()) != null && isOwn(manifest, drop.sequence())) {
+            if (!onlyWanted && gapAt(drop.sequence()) != null && isOwn(manifest, drop.sequence())) {
                 // Without a home, it gets a new one. The store's segment of this id may lack its record.
                 drops.put(drop.sequence(), new Drop(drop.range(), drop.silent(), drop.sequence(), NO_HOME, 0));
             }

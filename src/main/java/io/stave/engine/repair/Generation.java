@@ -44,6 +44,30 @@ public record Generation(String name, StoreDirectory files, boolean isLater) {
                 .toList();
     }
 
+    /**
+     * Whether it may have writes that the store never had. A store without a MANIFEST has no history, but the nonces of
+     * its log show if another fork has used the same sequences (I21).
+     */
+    boolean mayHaveOtherWrites(StoreDirectory store, RepairPlan plan) throws IOException {
+        Manifest manifest = plan.rebuild() == null ? null : manifest();
+        if (isLater || manifest == null) {
+            return isLater;
+        }
+        for (FoundSegment own : SegmentDiscovery.of(store).segments().values()) {
+            long first = plan.manifest()
+                    .segment(own.id())
+                    .map(ListedSegment::minSequence)
+                    .orElse(0L);
+            if (own.isLog()
+                    && first > 0
+                    && first <= manifest.lastSealedSequence()
+                    && own.provenance(manifest).isForeign(first)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** Whether it has a common ancestor with a store, and so can hold any of its records. */
     boolean isRelatedTo(Manifest store) throws IOException {
         Manifest manifest = manifest();

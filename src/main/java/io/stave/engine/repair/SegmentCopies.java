@@ -155,7 +155,7 @@ final class SegmentCopies {
         for (Generation generation : generations) {
             Manifest manifest = generation.manifest();
             if (manifest != null
-                    && !generation.isLater()
+                    && !generation.mayHaveOtherWrites(store, plan)
                     && Generation.isOf(plan.manifest(), manifest)
                     && !hasDiverged(store, generation, manifest)) {
                 Manifest merged = SegmentDiscovery.of(store).withNewestList().merged();
