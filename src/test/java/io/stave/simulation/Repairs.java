@@ -420,7 +420,7 @@ final class Repairs {
             state[key] = entry == null ? null : Value.of(entry);
         }
         // A key whose tombstone or drop is lost too seems to have had a value.
-        long deleted = (dropsLost
+        long deleted = (dropsLost || cut
                         ? named.stream()
                         : plans.get(0).losses().blobs().stream().map(put -> run.keys.indexOf(put.key())))
                 .filter(key -> run.history.current()[key] == null)

@@ -198,6 +198,7 @@ final class PageText {
                 ./bench replica              # print the table of truncations, checkpoints and drops
                 ./bench young-data           # print the table of caches and truncated logs
                 ./bench cold                 # print the table of the cold page cache
+                ./bench backup               # print the table of backups and restores
                 ./bench report               # write the pages again from performance/results.json
                 ./bench                      # list the other commands, for more stores, workloads and sizes
                 ```
