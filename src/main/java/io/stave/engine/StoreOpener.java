@@ -50,6 +50,7 @@ public final class StoreOpener {
         StoreComponents components = null;
         try {
             components = new StoreComponents(storage);
+            components.maintenance.scrubber.start();
             start(components);
             if (storage.options.keepChanges() != null) {
                 components.changes.source().follow(); // records retention in the MANIFEST for read-only stores

@@ -35,10 +35,10 @@ public final class Scrubber {
     private final long opened;
     private final Worker worker;
 
-    private volatile ScrubState state;
+    private volatile ScrubState state = ScrubState.NONE;
 
     /** When to wake the worker. Like all times here, in nanoseconds since the open. */
-    private volatile long due;
+    private volatile long due = Long.MAX_VALUE;
 
     // Confined to the worker, and then to the close.
     private @Nullable ScrubPass pass;
@@ -51,12 +51,16 @@ public final class Scrubber {
         this.store = store;
         this.period = Math.min(MAX_PERIOD_NANOS, TimeUnit.NANOSECONDS.convert(store.options.scrubPeriod()));
         this.opened = store.settings.clock().nanos();
-        this.state = ScrubState.read(store.directory, store.manifestEditor.storeId());
-        long elapsed = TimeUnit.NANOSECONDS.convert(state.sinceStart(Platform.now()));
-        this.passStart = state.started() == ScrubState.NEVER ? -period : -Math.min(MAX_PERIOD_NANOS, elapsed);
-        this.nextStep = Math.max(store.settings.scrub().delayNanos(), state.inProgress() ? 0 : passStart + period);
-        this.due = period == 0 ? Long.MAX_VALUE : nextStep;
         this.worker = store.worker("stave-scrub", this::work);
+    }
+
+    /** Reads the progress of earlier processes. Called by the open, before the first {@link #tick}. */
+    public void start() {
+        state = ScrubState.read(store.directory, store.manifestEditor.storeId());
+        long elapsed = TimeUnit.NANOSECONDS.convert(state.sinceStart(Platform.now()));
+        passStart = state.started() == ScrubState.NEVER ? -period : -Math.min(MAX_PERIOD_NANOS, elapsed);
+        nextStep = Math.max(store.settings.scrub().delayNanos(), state.inProgress() ? 0 : passStart + period);
+        due = period == 0 ? Long.MAX_VALUE : nextStep;
     }
 
     /** The progress so far, including that of earlier processes. */
