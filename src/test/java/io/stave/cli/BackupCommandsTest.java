@@ -1,5 +1,8 @@
 package io.stave.cli;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import io.stave.engine.format.segment.SegmentHeader;
+import java.util.Arrays;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -85,6 +88,7 @@ class BackupCommandsTest {
         assertMentions(run(ExitCode.USAGE, "backup", "create", "--store", restored, target), "does not exist");
         assertMentions(run(ExitCode.USAGE, "backup", "create", "--store", target, store), target.toString());
         assertMentions(run(ExitCode.USAGE, "backup", "restore", target), "--store");
+        assertMentions(run(ExitCode.USAGE, "restore", target, restored), "stave backup restore");
         run(ExitCode.USAGE, "backup", "restore", "--store", store, target);
         run(ExitCode.USAGE, "repair", "--from", store, store);
         run(ExitCode.USAGE, "backup", "delete", target, "");
@@ -212,6 +216,39 @@ class BackupCommandsTest {
         Files.delete(old.stream().min(Comparator.naturalOrder()).orElseThrow());
         run(ExitCode.OK, "repair", "--from", checkpoint, store);
         assertEquals(content, Shop.content(store));
+    }
+
+    @Test
+    void rebuildReplacesAMergedSegmentWithoutAnyIntactRecord() throws IOException {
+        content = Shop.write(store, "tuesday", 0, 20);
+        merge();
+        backUp();
+        Path segment = largest(store, ".seg");
+        byte[] bytes = Files.readAllBytes(segment);
+        Arrays.fill(bytes, SegmentHeader.LENGTH, bytes.length, (byte) 0x55);
+        Files.write(segment, bytes);
+        Files.delete(Path.of(segment.toString().replace(".seg", ".hint")));
+        Files.delete(store.resolve("MANIFEST"));
+        Files.delete(store.resolve("MERGED"));
+        run(ExitCode.OK, "repair", "--from", target, store);
+        assertEquals(content, Shop.content(store));
+    }
+
+    @Test
+    void listNamesTheBackupsThatAVerificationHasFoundDamaged() throws IOException {
+        assertFalse(run(ExitCode.OK, "backup", "list", target).contains("damaged"));
+        Path file = largest(target.resolve("files"), "");
+        Files.write(file, new byte[(int) Files.size(file)]);
+        run(ExitCode.CORRUPTION, "backup", "verify", target);
+        assertMentions(run(ExitCode.OK, "backup", "list", target), "damaged or missing in");
+    }
+
+    private static Path largest(Path directory, String suffix) throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.filter(file -> file.toString().endsWith(suffix))
+                    .max(Comparator.comparingLong(file -> file.toFile().length()))
+                    .orElseThrow();
+        }
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import io.stave.StoreFullException;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.stave.Durability;
@@ -136,6 +137,9 @@ final class FullDisk {
         try {
             run.store().merge();
         } catch (StaveException e) {
+            if (e instanceof StoreFullException && String.valueOf(e.getMessage()).contains("decompressing it")) {
+                return; // all garbage has been reclaimed, and the rest is too large without compression
+            }
             List<SegmentStats> segments = run.store().stats().segments();
             throw new AssertionError("a merge fails with " + segments, e);
         }

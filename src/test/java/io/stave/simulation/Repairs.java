@@ -409,7 +409,7 @@ final class Repairs {
             boolean reported = unnamed || named.contains(key) || (entry != null && dropsLost);
             String fault = reported && injury.held(key)
                     ? "a damaged record"
-                    : cut && injury.follows(key) ? "a damaged end of the log" : whyInDoubt(key, entry, plans);
+                    : cut && injury.follows(key) ? "a damaged end of the log" : whyInDoubt(key, injury.held(key), entry, plans);
             run.ledger.failed(
                     Check.REPAIR,
                     fault,
@@ -437,14 +437,13 @@ final class Repairs {
     }
 
     /** Without the list of segments, a repair cannot always tell the leftovers of a merge from the store. */
-    private @Nullable String whyInDoubt(int key, @Nullable Entry entry, List<RepairPlan> plans) {
+    private @Nullable String whyInDoubt(int key, boolean wasHeld, @Nullable Entry entry, List<RepairPlan> plans) {
         for (RepairPlan plan : plans) {
             Stream<KeyRecord> doubtful = entry != null
                     ? plan.unconfirmed().stream()
                     : plan.rebuild() == null ? Stream.empty() : plan.rebuild().undecided().stream();
-            boolean warned = plan.rebuild() != null
-                    && plan.rebuild().warnings().toString().contains("no record of");
-            if ((warned && entry != null) || doubtful.anyMatch(record -> run.keys.indexOf(record.key()) == key)) {
+            boolean warned = plan.rebuild() != null && !plan.rebuild().unreadable().isEmpty();
+            if ((warned && (entry != null || wasHeld)) || doubtful.anyMatch(record -> run.keys.indexOf(record.key()) == key)) {
                 return "a lost list of segments";
             }
         }

@@ -1,5 +1,6 @@
 package io.stave.backup.repository;
 
+import java.util.function.BiConsumer;
 import io.stave.BackupException;
 import io.stave.backup.repository.BackupTarget.Item;
 import java.time.Duration;
@@ -48,12 +49,20 @@ public final class Retention {
     }
 
     /**
-     * {@return the backups that do not expire, because they precede a lossy repair or a rollback} Reads every manifest.
+     * What the manifests and the listings show, without reading any other file.
+     *
+     * @param beforeRepairs the backups that do not expire, because they precede a lossy repair or a rollback
+     * @param incomplete those with a file that is missing, or that a verification or a restore has found damaged
+     * @param unreadable those whose manifest is damaged
      */
-    public static Set<String> keptBeforeRepairs(Repository repository) {
+    public record Survey(Set<String> beforeRepairs, Set<String> incomplete, Set<String> unreadable) {}
+
+    /** Reads every manifest, and passes it to {@code reader} in any thread. */
+    public static Survey survey(Repository repository, BiConsumer<String, Backup> reader) {
         Retention retention = new Retention(repository.backups(), repository.undamaged());
-        Set<String> unused = repository.readEach(Repository.live(retention.listing), retention::add);
-        return retention.decide().beforeRepairs();
+        Set<String> unreadable = repository.readEach(Repository.live(retention.listing), reader.andThen(retention::add));
+        Set<String> incomplete = retention.newestFirst.entrySet().stream().filter(backup -> !backup.getValue().whole).map(Map.Entry::getKey).collect(Collectors.toSet());
+        return new Survey(retention.decide().beforeRepairs(), incomplete, unreadable);
     }
 
     /** {@return a message for the operator, if this backup is the first after a lossy repair} */
@@ -68,7 +77,7 @@ public final class Retention {
             if (previous < 0 || !lostBetween(repository.read(own.get(previous)).losses(), backup.losses())) {
                 return Optional.empty();
             }
-            return keptBeforeRepairs(repository).stream()
+            return survey(repository, (id, each) -> {}).beforeRepairs().stream()
                     .filter(own::contains)
                     .reduce((some, next) -> some + ", " + next)
                     .map(ids -> "a repair has lost records that earlier backups may still hold, so these are kept"

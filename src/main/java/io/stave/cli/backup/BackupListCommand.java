@@ -1,5 +1,6 @@
 package io.stave.cli.backup;
 
+import java.util.TreeSet;
 import io.stave.backup.repository.Backup;
 import io.stave.backup.repository.Repository;
 import io.stave.backup.repository.Retention;
@@ -30,28 +31,24 @@ public final class BackupListCommand extends TargetCommand {
     @Override
     int run(ProgressReporter progress) throws IOException {
         try (Repository repository = open(false)) {
-            List<String> ids = repository.list();
             Map<String, String[]> rows = new ConcurrentSkipListMap<>();
-            AtomicBoolean mayBeKept = new AtomicBoolean();
-            Set<String> damaged = repository.readEach(ids, (id, backup) -> {
-                rows.put(id, row(id, backup));
-                if (backup.followsLossyRepair() || backup.isOfStore()) {
-                    mayBeKept.set(true);
+            Retention.Survey survey = Retention.survey(repository, (id, backup) -> rows.put(id, row(id, backup)));
+            rows.forEach((id, row) -> {
+                if (survey.beforeRepairs().contains(id)) {
+                    row[row.length - 1] = "until deleted: precedes a lossy repair or a rollback";
                 }
             });
-            if (mayBeKept.get()) {
-                Retention.keptBeforeRepairs(repository).stream()
-                        .map(rows::get)
-                        .filter(Objects::nonNull)
-                        .forEach(row -> row[row.length - 1] = "until deleted: precedes a lossy repair or a rollback");
-            }
-            damaged.forEach(id -> rows.put(id, new String[] {id, "damaged", "", "", "", ""}));
+            survey.unreadable().forEach(id -> rows.put(id, new String[] {id, "damaged", "", "", "", ""}));
             TextTable table = new TextTable("BACKUP", "TIME", ">SIZE", ">VERSION", "OF", "KEPT");
             rows.values().forEach(table::row);
             if (!table.isEmpty()) {
                 table.lines(terminal.outStyle()).forEach(this::print);
             } else {
                 warn("there are no backups in " + repository);
+            }
+            if (!survey.incomplete().isEmpty()) {
+                warn("files are damaged or missing in " + String.join(", ", new TreeSet<>(survey.incomplete()))
+                        + ". 'stave backup verify' names them");
             }
             return ExitCode.OK;
         }

@@ -1,5 +1,6 @@
 package io.stave.cli.common;
 
+import io.stave.backup.repository.Repository;
 import io.stave.ForeignStoreException;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.DesktopFiles;
@@ -67,6 +68,10 @@ public final class StorePaths {
             checkNotForeign(directory);
         } catch (ForeignStoreException e) {
             return String.valueOf(e.getMessage());
+        }
+        if (Files.exists(directory.resolve(Repository.MARKER))) {
+            return directory + " holds backups, and is not a store. 'stave backup list' shows them, and 'stave backup"
+                    + " restore' creates a store from one";
         }
         List<String> stores = serverStores(directory);
         if (stores.isEmpty()) {

@@ -9,6 +9,7 @@ import java.util.List;
  * @param leftovers the segments that move to quarantine and are not listed
  * @param undecided the puts that an unrecorded merge has dropped, for a reason that no file has. They are left absent
  * @param missingSegments the number of segments that are known to have existed, and of which not even a hint is left
+ * @param unreadable the leftovers that have lost all their records, unless they never had any
  * @param warnings what the files cannot rule out
  */
 public record Rebuild(
@@ -16,6 +17,7 @@ public record Rebuild(
         List<Leftover> leftovers,
         List<KeyRecord> undecided,
         int missingSegments,
+        List<String> unreadable,
         List<String> warnings) {
 
     /** A segment that is not part of the store, and why. */

@@ -148,7 +148,7 @@ final class SegmentCopies {
 
     /**
      * For a store without a MANIFEST, returns the segments of its newest backup that it lacks, although no merge can
-     * have replaced them.
+     * have replaced them, and those of which it can read no record.
      */
     static List<Copy> ofAbsent(StoreDirectory store, RepairPlan plan, Iterable<Generation> generations)
             throws IOException {
@@ -162,7 +162,7 @@ final class SegmentCopies {
                 List<Copy> copies = new ArrayList<>();
                 for (ListedSegment listed : manifest.segments()) {
                     String name = SegmentNames.segment(listed.id());
-                    if (!store.exists(name) && isNeeded(listed, plan, merged)) {
+                    if (store.exists(name) ? isUnreadable(name, plan) : isNeeded(listed, plan, merged)) {
                         Copy.Content content = () -> generation.files().open(name);
                         Copy copy = new Copy(
                                 name,
@@ -191,6 +191,10 @@ final class SegmentCopies {
             }
         }
         return false;
+    }
+
+    private static boolean isUnreadable(String name, RepairPlan plan) {
+        return plan.rebuild() != null && plan.rebuild().unreadable().contains(name);
     }
 
     private static boolean isNeeded(ListedSegment absent, RepairPlan plan, @Nullable Manifest merged) {

@@ -64,7 +64,7 @@ public final class StoreFiles {
 
     /** The temporary files that only a crash leaves behind. */
     private static final Pattern LEFTOVER =
-            Pattern.compile("([0-9a-f]{16}\\.(seg|hint|blob)|keydir-[0-9a-f]{2}\\.table|memory-.*)\\.tmp");
+            Pattern.compile("([0-9a-f]{16}\\.(seg|hint|blob)|keydir-[0-9a-f]{2}\\.table|memory-.*|SCRUB)\\.tmp");
 
     private static final Pattern FOREIGN_MANIFEST = Pattern.compile("MANIFEST-[0-9]+");
 

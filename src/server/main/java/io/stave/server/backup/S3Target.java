@@ -282,7 +282,13 @@ final class S3Target implements BackupTarget {
         }
         boolean isWhole =
                 reply.response().sdkHttpResponse().statusCode() != PARTIAL_CONTENT; // some proxies ignore ranges
-        return from > 0 && isWhole ? new SectionInputStream(reply, from, Long.MAX_VALUE) : reply;
+        try {
+            reply.skipNBytes(isWhole ? from : 0);
+            return reply;
+        } catch (IOException e) {
+            reply.close();
+            throw e;
+        }
     }
 
     @Override
