@@ -20,6 +20,7 @@ module io.stave {
     requires static spring.boot.autoconfigure; // ditto
     requires static spring.boot.health; // ditto
     requires static spring.context; // Spring Boot and Spring cache integrations only
+    requires static spring.core; // ditto
 
     exports io.stave;
     exports io.stave.backup;

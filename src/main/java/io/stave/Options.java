@@ -27,6 +27,8 @@ public final class Options {
     private static final long MAX_BATCH_BYTES = 1024 * MIB;
     private static final int MIN_ASYNC_BYTES = (int) (64 * KIB);
     private static final long MIN_SNAPSHOT_BYTES = 64 * KIB;
+    private static final long MIN_CACHE_BYTES = 4 * KIB;
+    private static final long MAX_CACHE_BYTES = 1024 * 1024 * MIB;
     private static final int MIN_CHUNK = 512;
     private static final int MAX_CHUNK = (int) (64 * MIB);
 
@@ -41,6 +43,8 @@ public final class Options {
     private final long batchBytes;
     private final boolean createIfMissing;
     private final boolean warmUp;
+    private final long cacheBytes;
+    private final @Nullable String cacheName;
     private final RecoveryProgress recoveryProgress;
     private final InstantSource clock;
     private final MergePolicy mergePolicy;
@@ -62,6 +66,8 @@ public final class Options {
         batchBytes = builder.batchBytes;
         createIfMissing = builder.createIfMissing;
         warmUp = builder.warmUp;
+        cacheBytes = builder.cacheBytes;
+        cacheName = builder.cacheName;
         recoveryProgress = builder.recoveryProgress;
         clock = builder.clock;
         mergePolicy = builder.mergePolicy;
@@ -85,6 +91,11 @@ public final class Options {
         long batchBytes = Constants.MAX_BATCH_BYTES;
         boolean createIfMissing = true;
         boolean warmUp = true;
+        long cacheBytes;
+
+        @Nullable
+        String cacheName;
+
         RecoveryProgress recoveryProgress = RecoveryProgress.NONE;
         InstantSource clock = InstantSource.system();
         MergePolicy mergePolicy = MergePolicy.automatic();
@@ -114,6 +125,8 @@ public final class Options {
             batchBytes = from.batchBytes;
             createIfMissing = from.createIfMissing;
             warmUp = from.warmUp;
+            cacheBytes = from.cacheBytes;
+            cacheName = from.cacheName;
             recoveryProgress = from.recoveryProgress;
             clock = from.clock;
             mergePolicy = from.mergePolicy;
@@ -346,6 +359,59 @@ public final class Options {
         return with(builder -> builder.warmUp = warmUp);
     }
 
+    /**
+     * {@return the maximum size of the record cache; default 0, for none}
+     *
+     * @since 0.10
+     */
+    public long cacheBytes() {
+        return cacheBytes;
+    }
+
+    /**
+     * Keeps the records that are read often in a cache outside the heap. That helps a store that is larger than memory,
+     * because the page cache keeps one or two whole pages for each of them. Records of up to 32 KiB enter the cache
+     * when they are read from the disk, or outside Linux whenever they are read. It never changes the result of a read.
+     *
+     * <p>The cache grows as it is used, needs no JVM flag, and is freed when the store is closed. The kernel cannot
+     * reclaim it. On Linux, it stops growing before the machine or the container has less than a tenth of its memory
+     * left.
+     *
+     * @param bytes the limit for all its memory: 4 KiB to 1 TiB, or 0 for no cache, which is the default. Sizes below a
+     *     few megabytes are meant for tests
+     * @return a copy with this setting
+     * @throws IllegalArgumentException if out of range
+     * @see Stats#cache()
+     * @since 0.10
+     */
+    public Options cacheBytes(long bytes) {
+        if (bytes != 0 && (bytes < MIN_CACHE_BYTES || bytes > MAX_CACHE_BYTES)) {
+            throw outOfRange("cacheBytes, unless it is 0,", bytes, MIN_CACHE_BYTES, MAX_CACHE_BYTES);
+        }
+        return with(builder -> builder.cacheBytes = bytes);
+    }
+
+    /**
+     * {@return the name under which stores share their cache; default null, for a cache of the store's own}
+     *
+     * @since 0.10
+     */
+    public @Nullable String cacheName() {
+        return cacheName;
+    }
+
+    /**
+     * Makes all stores in this JVM that have this name and the same {@link #cacheBytes(long)} share one cache of that
+     * size. It holds the hottest records of any of them, and is freed when the last one is closed.
+     *
+     * @param name any text
+     * @return a copy with this setting
+     * @since 0.10
+     */
+    public Options cacheName(String name) {
+        return with(builder -> builder.cacheName = Objects.requireNonNull(name, "name"));
+    }
+
     /** {@return the progress callback for opening; default {@link RecoveryProgress#NONE}} */
     public RecoveryProgress recoveryProgress() {
         return recoveryProgress;
@@ -575,6 +641,8 @@ public final class Options {
                 && asyncBytes == that.asyncBytes
                 && createIfMissing == that.createIfMissing
                 && warmUp == that.warmUp
+                && cacheBytes == that.cacheBytes
+                && Objects.equals(cacheName, that.cacheName)
                 && recoveryProgress.equals(that.recoveryProgress)
                 && clock.equals(that.clock)
                 && mergePolicy.equals(that.mergePolicy)
@@ -599,6 +667,8 @@ public final class Options {
                 batchBytes,
                 createIfMissing,
                 warmUp,
+                cacheBytes,
+                cacheName,
                 recoveryProgress,
                 clock,
                 mergePolicy,

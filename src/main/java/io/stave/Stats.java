@@ -39,6 +39,7 @@ import java.util.Objects;
  * @param unfinishedDrops the {@linkplain Stave#dropRange(byte[], byte[]) drops} whose keys are still being removed in
  *     the background; since 0.8
  * @param damage the corruption that the store has found; since 0.10
+ * @param cache reads from the disk, and the cache that avoids them; since 0.10
  * @since 0.1
  */
 public record Stats(
@@ -72,7 +73,8 @@ public record Stats(
                 help = "Drops whose keys are still being removed")
         int unfinishedDrops,
 
-        Damage damage) {
+        Damage damage,
+        Cache cache) {
 
     /** Rejects null components and makes an immutable copy of the list. */
     public Stats {
@@ -91,9 +93,10 @@ public record Stats(
         Objects.requireNonNull(sizes, "sizes");
         Objects.requireNonNull(transactions, "transactions");
         Objects.requireNonNull(damage, "damage");
+        Objects.requireNonNull(cache, "cache");
     }
 
-    /** Creates the statistics of a store whose only damage is that of its segments. */
+    /** Creates the statistics of a store without a cache, whose only damage is that of its segments. */
     public Stats(
             Instant time,
             long uptimeNanos,
@@ -132,7 +135,8 @@ public record Stats(
                 sizes,
                 transactions,
                 unfinishedDrops,
-                new Damage((int) segments.stream().filter(SegmentStats::damaged).count(), 0, 0, 0));
+                new Damage((int) segments.stream().filter(SegmentStats::damaged).count(), 0, 0, 0),
+                new Cache(0, 0, 0, 0, 0));
     }
 
     /** Creates the statistics of a store without cached sizes, transactions and drops. */
@@ -236,6 +240,38 @@ public record Stats(
 
             @Statistic(kind = MAX, meter = "scrub.age", unit = NANOS, help = "Time since the last complete scrub")
             long scrubAgeNanos) {}
+
+    /**
+     * Reads of single records from the disk, and the {@linkplain Options#cacheBytes(long) cache} that avoids them. A
+     * cache, or a larger one, helps if {@code diskReads} keeps rising and much of it is {@code repeatedDiskReads}.
+     *
+     * @param bytes the off-heap memory that the cache has taken, for all stores that share it
+     * @param limit its maximum size, or 0 if the store has no cache
+     * @param hits the records that this store has taken from the cache
+     * @param diskReads the records that it has read from a file, because they were probably in neither this cache nor
+     *     the page cache. Counted without a cache too
+     * @param repeatedDiskReads an estimate of those that had already been among the last GiB of such reads
+     * @since 0.10
+     */
+    public record Cache(
+            @Statistic(kind = MAX, meter = "cache.memory", unit = BYTES, help = "Off-heap memory used by the cache")
+            long bytes,
+
+            @Statistic(kind = MAX, meter = "cache.limit", unit = BYTES, help = "Memory that the cache may use")
+            long limit,
+
+            @Statistic(kind = COUNTER, meter = "cache.hits", unit = "records", help = "Records taken from the cache")
+            long hits,
+
+            @Statistic(kind = COUNTER, meter = "disk.reads", unit = "records", help = "Records read from the disk")
+            long diskReads,
+
+            @Statistic(
+                    kind = COUNTER,
+                    meter = "disk.rereads",
+                    unit = "records",
+                    help = "Records read from the disk again within 1 GiB of such reads, estimated")
+            long repeatedDiskReads) {}
 
     /**
      * Memory usage of the range index, which holds the keys of the ranges that are scanned often.

@@ -75,6 +75,15 @@ class OptionsTest {
     }
 
     @Test
+    void cacheSizeIsZeroOrInItsRange() {
+        assertEquals(0, Options.defaults().cacheBytes(1L << 40).cacheBytes(0).cacheBytes());
+        for (long bytes : List.of(-1L, 900L, (1L << 40) + 1)) {
+            assertThrows(
+                    IllegalArgumentException.class, () -> Options.defaults().cacheBytes(bytes));
+        }
+    }
+
+    @Test
     void optionsDifferIfAnySettingDoes() {
         Options options = Options.defaults();
         List<Options> others = List.of(
@@ -83,6 +92,8 @@ class OptionsTest {
                 options.asyncBytes(65_536),
                 options.createIfMissing(false),
                 options.warmUp(false),
+                options.cacheBytes(4096),
+                options.cacheName("shared"),
                 options.scrubPeriod(Duration.ZERO),
                 options.recoveryProgress((phase, done, total) -> {}),
                 options.clock(InstantSource.fixed(Instant.EPOCH)),

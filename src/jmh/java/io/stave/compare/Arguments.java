@@ -114,6 +114,11 @@ record Arguments(
         return parse(Map.of("peers", "stave,rocksdb-tuned"), words);
     }
 
+    static Arguments hotSet(List<String> words) {
+        checkOptions(words, "peers", "keys", "value", "memory", "rounds", "seconds", "timeout", "heap", "dir", "jdk");
+        return parse(Map.of("peers", "stave,rocksdb-tuned", "keys", "10M", "value", "1000", "seconds", "8"), words);
+    }
+
     private static void checkOptions(List<String> words, String... names) {
         for (String word : words) {
             if (!word.matches("--(" + String.join("|", names) + ")=.*")) {

@@ -1,20 +1,17 @@
 package io.stave.compare;
 
 import io.stave.compare.Launcher.Ended;
+import io.stave.compare.MedianTable.Row;
 import io.stave.compare.peer.Peer;
 import io.stave.compare.result.Measurement.Status;
-import io.stave.compare.result.Spread;
 import io.stave.compare.work.BackupSteps;
 import io.stave.compare.work.BackupSteps.Step;
 import io.stave.compare.work.Directories;
 import io.stave.compare.work.Vmtouch;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 
 /**
  * {@code ./bench backup}: a full backup, an incremental one and a restore, against RocksDB's BackupEngine. Every step
@@ -37,19 +34,18 @@ final class BackupBench {
             new Row("INCREMENTAL.diskWrittenPercent", "written to disk", "%.2f", "%%"),
             new Row("FULL.storeMebibytes", "size of the store", "%,.0f", " MiB"));
 
-    private record Row(String result, String title, String number, String unit) {}
-
-    private record Cell(Peer peer, String cache, String result) {}
-
     private final Arguments arguments;
     private final Path directory;
     private final long keys;
-    private final Map<Cell, List<Double>> results = new HashMap<>();
+    private final MedianTable table;
 
     private BackupBench(Arguments arguments, Path directory, long keys) {
         this.arguments = arguments;
         this.directory = directory;
         this.keys = keys;
+        this.table = new MedianTable(CACHES.stream()
+                .flatMap(cache -> arguments.peers().stream().map(peer -> column(peer, cache)))
+                .toList());
     }
 
     static void run(Arguments arguments) throws Exception {
@@ -57,7 +53,7 @@ final class BackupBench {
         for (long keys : arguments.keys()) {
             BackupBench bench = new BackupBench(arguments, directory, keys);
             bench.measure();
-            bench.print();
+            bench.table.print(String.format(Locale.ROOT, "%,d keys", keys), ROWS);
         }
     }
 
@@ -97,27 +93,10 @@ final class BackupBench {
             throw new IOException(peer.name() + " failed in step " + step + ": " + ended.reason());
         }
         System.err.println(peer.name() + " " + step + " " + cache + " " + ended.figures());
-        ended.figures().forEach((name, value) -> results.computeIfAbsent(
-                        new Cell(peer, cache, step + "." + name), cell -> new ArrayList<>())
-                .add(value));
+        ended.figures().forEach((name, value) -> table.add(column(peer, cache), step + "." + name, value));
     }
 
-    private void print() {
-        List<Peer> peers = arguments.peers();
-        System.out.printf(Locale.ROOT, "%n| %,d keys |", keys);
-        CACHES.forEach(cache -> peers.forEach(peer -> System.out.print(" " + peer.title() + ", " + cache + " |")));
-        System.out.printf("%n|---|%s%n", "--:|".repeat(CACHES.size() * peers.size()));
-        for (Row row : ROWS) {
-            System.out.print("| " + row.title + " |");
-            for (String cache : CACHES) {
-                for (Peer peer : peers) {
-                    Spread spread = Spread.of(results.get(new Cell(peer, cache, row.result)));
-                    String range = spread.count() > 1 ? " (" + row.number + " to " + row.number + ")" : "";
-                    String format = " " + row.number + row.unit + range + " |";
-                    System.out.printf(Locale.ROOT, format, spread.median(), spread.min(), spread.max());
-                }
-            }
-            System.out.println();
-        }
+    private static String column(Peer peer, String cache) {
+        return peer.title() + ", " + cache;
     }
 }

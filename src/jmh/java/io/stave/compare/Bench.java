@@ -32,6 +32,9 @@ public final class Bench {
             ./bench young-data [options]      a cache and a truncated log against RocksDB: 7 minutes; needs an idle disk
             ./bench cold [options]            scans and gets with a cold page cache against RocksDB: 3 minutes; needs Linux
             ./bench backup [options]          backups and restores against RocksDB: 15 minutes, 10 GB of disk; needs vmtouch
+            ./bench hot-set [options]         skewed gets beyond memory, with and without a cache, against RocksDB:
+                                              30 minutes, 30 GB of disk; needs root
+            ./bench hit-ratio                 the cache's hit ratio against Caffeine's: one minute
             ./bench accelerators              each accelerator of the engine off and on: two minutes; needs Linux
             ./bench kafka [RECORDS [NAME]]    the stores of Kafka Streams against its RocksDB: 6 minutes
             ./bench kafka recovery            their restart after a kill under exactly-once: 3 minutes
@@ -76,6 +79,8 @@ public final class Bench {
                 case "cold" -> ApplicationBench.runCold(Arguments.applications(rest));
                 case "young-data" -> ApplicationBench.runYoungData(Arguments.applications(rest));
                 case "backup" -> BackupBench.run(Arguments.backup(rest));
+                case "hot-set" -> HotSetBench.run(Arguments.hotSet(rest));
+                case "hit-ratio" -> HitRatioBench.main(new String[0]);
                 case "accelerators" -> AcceleratorBench.main(new String[0]);
                 case "report" -> report(rest);
                 default -> fail(USAGE);

@@ -63,10 +63,16 @@ final class Launcher {
 
     /** Runs a class that reports its results as {@link Child} does. */
     Ended run(Class<?> main, String defaultHeap, List<String> mainArguments) throws IOException, InterruptedException {
+        return run(main, defaultHeap, mainArguments, null);
+    }
+
+    /** The same under a memory limit, unless {@code cgroup} is null. */
+    Ended run(Class<?> main, String defaultHeap, List<String> mainArguments, MemoryCgroup cgroup)
+            throws IOException, InterruptedException {
         List<String> command = java(defaultHome(), defaultHeap);
         command.addAll(List.of("-cp", System.getProperty("java.class.path"), main.getName()));
         command.addAll(mainArguments);
-        return run(command, false);
+        return run(cgroup == null ? command : cgroup.wrap(command), false);
     }
 
     /** Kills the process as soon as it reports that it is ready. Succeeds only if it died from that signal. */

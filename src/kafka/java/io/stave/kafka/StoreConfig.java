@@ -10,6 +10,8 @@ import org.apache.kafka.streams.StreamsConfig;
 
 /** Turns the application's settings into the options of a store. */
 final class StoreConfig {
+    static final String CACHE_BYTES = "stave.cache.bytes";
+
     private static final Pattern BEFORE_4_3 = Pattern.compile("[0-3]\\..*|4\\.[0-2]");
 
     private StoreConfig() {}
@@ -17,7 +19,8 @@ final class StoreConfig {
     static Options options(String store, Map<String, Object> config) {
         check(config);
         // An iterator may stay open while every key is overwritten, as it may with RocksDB.
-        Options defaults = Options.defaults().durability(Durability.OS).snapshotBytes(Long.MAX_VALUE);
+        Options defaults =
+                withCache(Options.defaults().durability(Durability.OS).snapshotBytes(Long.MAX_VALUE), config);
         Object setter = config.get(StaveConfigSetter.CONFIG);
         if (setter == null) {
             return defaults;
@@ -27,6 +30,20 @@ final class StoreConfig {
             throw new ConfigException(StaveConfigSetter.CONFIG, setter, "it returned null for store " + store);
         }
         return options.createIfMissing(true);
+    }
+
+    /** All stores of an application share one cache, so that its size does not depend on the assigned tasks. */
+    private static Options withCache(Options options, Map<String, Object> config) {
+        Object bytes = config.get(CACHE_BYTES);
+        if (bytes == null) {
+            return options;
+        }
+        try {
+            return options.cacheBytes((Long) ConfigDef.parseType(CACHE_BYTES, bytes, ConfigDef.Type.LONG))
+                    .cacheName("Kafka Streams " + config.get(StreamsConfig.APPLICATION_ID_CONFIG));
+        } catch (IllegalArgumentException e) {
+            throw new ConfigException(CACHE_BYTES, bytes, e.getMessage());
+        }
     }
 
     static boolean transactional(Map<String, Object> config) {

@@ -28,6 +28,16 @@ final class StoreMetrics {
                     "write-stall-ns-total",
                     "Time for which writes were throttled, in nanoseconds",
                     stats -> stats.backPressure().totalNanos()),
+            new Definition("cache-bytes", "Off-heap memory of the cache that all stores share", stats -> stats.cache()
+                    .bytes()),
+            new Definition("cache-hits-total", "Records taken from the cache", stats -> stats.cache()
+                    .hits()),
+            new Definition("disk-reads-total", "Records read from the disk", stats -> stats.cache()
+                    .diskReads()),
+            new Definition(
+                    "disk-rereads-total",
+                    "Records read from the disk again within 1 GiB of such reads, estimated",
+                    stats -> stats.cache().repeatedDiskReads()),
             new Definition("open-snapshots", "Open iterators that have outlived a write", stats -> stats.snapshots()
                     .open()));
 

@@ -66,9 +66,29 @@ class ConfigTest {
         }
     }
 
+    @Test
+    void storesOfAnApplicationShareOneCache() {
+        Map<String, Object> settings =
+                Map.of(StoreConfig.CACHE_BYTES, "1048576", StreamsConfig.APPLICATION_ID_CONFIG, "shop");
+        Options first = StoreConfig.options("first", settings);
+        assertEquals("Kafka Streams shop", first.cacheName());
+        assertEquals(first, StoreConfig.options("second", settings));
+        try (TestTask task = new TestTask(directory, Map.of(StoreConfig.CACHE_BYTES, 1 << 20))) {
+            assertEquals(
+                    1 << 20,
+                    ((AbstractStore) task.windows("first", 100))
+                            .storage()
+                            .stats()
+                            .cache()
+                            .limit());
+        }
+    }
+
     static Stream<Arguments> invalidSettings() {
         return Stream.of(
                 Arguments.of(StreamsConfig.UPGRADE_FROM_CONFIG, "4.2"),
+                Arguments.of(StoreConfig.CACHE_BYTES, "1 GB"),
+                Arguments.of(StoreConfig.CACHE_BYTES, 512),
                 Arguments.of(StaveConfigSetter.CONFIG, "no.such.Setter"),
                 Arguments.of(StaveConfigSetter.CONFIG, String.class),
                 Arguments.of(StaveConfigSetter.CONFIG, StaveConfigSetter.class),

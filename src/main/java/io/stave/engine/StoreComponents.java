@@ -59,8 +59,12 @@ public final class StoreComponents {
         this.purger = new Purger(storage, queries, writes.queue, writes.keydirUpdater, writes.log, this::wakeMerges);
         this.maintenance = new Maintenance(storage, writes, purger);
         this.changes = changeFeeds(storage.publication::published);
-        this.report =
-                new StatsReport(storage.counters, storage.events, storage.load::report, storage.space.links()::bytes);
+        this.report = new StatsReport(
+                storage.counters,
+                storage.reads.cached(),
+                storage.events,
+                storage.load::report,
+                storage.space.links()::bytes);
         this.statsFile =
                 new StatsFile(storage.directory, this::peekStats, this::activity, storage.space::roomForOptionalFile);
         this.ticker = storage.worker("stave-stats", this::tick);

@@ -21,6 +21,7 @@ import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEn
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.util.unit.DataSize;
 
 /**
  * Spring Boot auto-configuration that opens the store in {@code stave.directory} as a {@link Stave} bean, and closes it
@@ -29,6 +30,7 @@ import org.springframework.context.annotation.Configuration;
  * <ul>
  *   <li>{@code stave.durability} is {@code sync}, {@code os}, or an interval such as {@code 50ms}.
  *   <li>{@code stave.compression} is {@code zstd} or {@code none}; see {@link Options#compression(Compression)}.
+ *   <li>{@code stave.cache-bytes} is a size such as {@code 512MB}; see {@link Options#cacheBytes(long)}.
  *   <li>{@code stave.read-only=true} opens the store read-only, as a {@link ReadOnlyStave} bean.
  *   <li>All other settings come from the application's {@link Options} bean, if there is one.
  * </ul>
@@ -44,6 +46,7 @@ import org.springframework.context.annotation.Configuration;
 public final class StaveAutoConfiguration {
 
     private static final String READ_ONLY = "stave.read-only";
+    private static final String CACHE_BYTES = "${stave.cache-bytes:}";
 
     /** Called by Spring. */
     public StaveAutoConfiguration() {}
@@ -54,8 +57,9 @@ public final class StaveAutoConfiguration {
             @Value("${stave.directory}") String directory,
             @Value("${stave.durability:}") String durability,
             @Value("${stave.compression:}") String compression,
+            @Value(CACHE_BYTES) String cacheBytes,
             ObjectProvider<Options> options) {
-        Options chosen = options.getIfAvailable(Options::defaults);
+        Options chosen = withCache(options.getIfAvailable(Options::defaults), cacheBytes);
         if (!durability.isEmpty()) {
             chosen = chosen.durability(parseDurability(durability));
         }
@@ -67,8 +71,23 @@ public final class StaveAutoConfiguration {
 
     @Bean
     @ConditionalOnProperty(READ_ONLY)
-    ReadOnlyStave readOnlyStave(@Value("${stave.directory}") String directory, ObjectProvider<Options> options) {
-        return Stave.openReadOnly(path(directory), options.getIfAvailable(Options::defaults));
+    ReadOnlyStave readOnlyStave(
+            @Value("${stave.directory}") String directory,
+            @Value(CACHE_BYTES) String cacheBytes,
+            ObjectProvider<Options> options) {
+        return Stave.openReadOnly(path(directory), withCache(options.getIfAvailable(Options::defaults), cacheBytes));
+    }
+
+    private static Options withCache(Options options, String size) {
+        try {
+            return size.isEmpty()
+                    ? options
+                    : options.cacheBytes(
+                            DataSize.parse(size.toUpperCase(Locale.ROOT)).toBytes());
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(
+                    "stave.cache-bytes must be 0, or a size from 4KB to 1TB such as 512MB: " + size, e);
+        }
     }
 
     /** Rejects an empty value, which would silently resolve to the working directory. */

@@ -1,9 +1,7 @@
 package io.stave.cli;
 
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import io.stave.engine.format.segment.SegmentHeader;
-import java.util.Arrays;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -11,10 +9,12 @@ import io.stave.CorruptionException;
 import io.stave.Stave;
 import io.stave.backup.Shop;
 import io.stave.cli.terminal.ExitCode;
+import io.stave.engine.format.segment.SegmentHeader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;

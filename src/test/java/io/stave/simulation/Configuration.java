@@ -99,6 +99,7 @@ record Configuration(
                 .compression(content == Content.COMPRESSIBLE && dice.oneIn(2) ? Compression.ZSTD : Compression.NONE)
                 .mergePolicy(policy)
                 .warmUp(!dice.oneIn(8))
+                .cacheBytes(cacheBytes(dice))
                 .asyncBytes(64 << 10)
                 .snapshotBytes(dice.oneIn(2) || (keys > 1000 && !dice.oneIn(4)) ? 64 << 10 : 64 << 20)
                 .blobThreshold(dice.oneIn(3) ? 512 : 32 << 10)
@@ -107,6 +108,11 @@ record Configuration(
                 .scrubPeriod(dice.of(
                         Duration.ZERO, Options.defaults().scrubPeriod(), Duration.ofSeconds(2), Duration.ofSeconds(10)))
                 .keepChanges(Duration.ofDays(keepsChanges ? 1_000 : 0));
+    }
+
+    /** Except on Windows, only cold records enter a cache. The smallest holds a few of them. */
+    long cacheBytes(Dice dice) {
+        return coldPercent == 0 && !windows ? 0 : dice.of(0, 4 << 10, 16 << 10, 256 << 10);
     }
 
     /** The options of a process that only inspects the store. */
@@ -119,7 +125,8 @@ record Configuration(
         return String.format(
                 "%s, segments of %d, blobs above %d, compression %s, %s merges, image from %d keys, drop steps of %d,"
                         + " large commits from %d,"
-                        + " index of %d, bulk fill %b, sorted view %b, dead ranges %b, locations %b, scrub every %s",
+                        + " index of %d, bulk fill %b, sorted view %b, dead ranges %b, locations %b, scrub every %s,"
+                        + " cache of %d",
                 options.durability(),
                 options.segmentLength(),
                 options.blobThreshold(),
@@ -133,7 +140,8 @@ record Configuration(
                 index.viewSeeks() < Integer.MAX_VALUE,
                 index.deadEntries() < Integer.MAX_VALUE,
                 index.locations(),
-                options.scrubPeriod());
+                options.scrubPeriod(),
+                options.cacheBytes());
     }
 
     static Durability durability(Dice dice) {

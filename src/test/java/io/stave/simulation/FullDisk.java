@@ -1,11 +1,11 @@
 package io.stave.simulation;
 
-import io.stave.StoreFullException;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.stave.Durability;
 import io.stave.SegmentStats;
 import io.stave.StaveException;
+import io.stave.StoreFullException;
 import io.stave.simulation.KeyUniverse.Span;
 import java.time.Duration;
 import java.util.List;
@@ -137,7 +137,8 @@ final class FullDisk {
         try {
             run.store().merge();
         } catch (StaveException e) {
-            if (e instanceof StoreFullException && String.valueOf(e.getMessage()).contains("decompressing it")) {
+            if (e instanceof StoreFullException
+                    && String.valueOf(e.getMessage()).contains("decompressing it")) {
                 return; // all garbage has been reclaimed, and the rest is too large without compression
             }
             List<SegmentStats> segments = run.store().stats().segments();

@@ -87,6 +87,10 @@ final class Hardware {
         return scheduler.nextInt(100) >= configuration.coldPercent();
     }
 
+    boolean reportsResidency() {
+        return !configuration.windows();
+    }
+
     long volumeBytes() {
         return configuration.volumeBytes();
     }

@@ -264,6 +264,13 @@ final class Host implements StoreListener {
     }
 
     private void noteMilestones(Stats stats) {
+        Stats.Cache cache = stats.cache();
+        run.reachIf(cache.hits() > 0, Milestone.CACHE_HIT);
+        run.reachIf(
+                cache.limit() > 0
+                        && cache.diskReads() * run.configuration.valueLength() > 4 * cache.limit()
+                        && cache.hits() > 0,
+                Milestone.CACHE_FULL);
         run.reachIf(stats.recovery().keydirRestored(), Milestone.OPENED_FROM_IMAGE);
         run.reachIf(!stats.recovery().cuts().isEmpty(), Milestone.TORN_TAIL);
         run.reachIf(stats.backPressure().totalNanos() > 0, Milestone.WRITERS_THROTTLED);

@@ -157,8 +157,12 @@ final class LastingDamage {
 
     private void read() {
         run.ledger.make(Check.DAMAGE_REPORTED, () -> {
-            assertFalse(run.tolerating(() -> run.check(store -> run.reads.get(store, key))), "a get finds no damage");
-            assertReported();
+            long hits = run.store().peekStats().cache().hits();
+            if (run.tolerating(() -> run.check(store -> run.reads.get(store, key)))) {
+                assertTrue(run.store().peekStats().cache().hits() > hits, "a get finds no damage");
+            } else {
+                assertReported();
+            }
         });
     }
 

@@ -17,6 +17,8 @@ enum Milestone {
     ASYNCHRONOUS_CHECKPOINT("stave-checkpoint"),
     WARM_UP("stave-warm"),
     MAPPED_APPEND,
+    CACHE_HIT,
+    CACHE_FULL,
     OPENED_FROM_IMAGE,
     TORN_TAIL,
     UNSYNCED_WRITE_LOST,

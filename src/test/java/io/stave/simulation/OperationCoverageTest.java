@@ -72,6 +72,8 @@ class OperationCoverageTest {
 
     private static final Map<String, String> EXEMPT_OPTIONS = Map.of(
             "Options.keydir", "Chronicle Map has threads and files of its own",
+            "Options.cacheName",
+                    "simulated processes share a JVM, and so would share a cache; CachedRecordsTest has it",
             "Options.batchBytes", "can only be raised above what a run ever writes",
             "Options.recoveryProgress", "only observes an open",
             "MergePolicy.within", "depends on the time zone, so a seed would not repeat elsewhere");

@@ -354,6 +354,11 @@ final class ProcessDirectory implements StoreDirectory {
         }
 
         @Override
+        public boolean reportsResidency() {
+            return hardware.reportsResidency();
+        }
+
+        @Override
         public boolean resident(int offset, int length) {
             return hardware.isPageCached();
         }

@@ -30,7 +30,10 @@ final class ReaderProcess {
         if (reader == null) {
             process = run.host.newProcess();
             run.log("open a reader");
-            reader = ReadOnlyEngine.open(process, Configuration.plainOptions(), run.host.settings());
+            reader = ReadOnlyEngine.open(
+                    process,
+                    Configuration.plainOptions().cacheBytes(run.host.options().cacheBytes()),
+                    run.host.settings());
             version = 0;
         }
         return reader;

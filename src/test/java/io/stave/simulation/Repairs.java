@@ -409,7 +409,9 @@ final class Repairs {
             boolean reported = unnamed || named.contains(key) || (entry != null && dropsLost);
             String fault = reported && injury.held(key)
                     ? "a damaged record"
-                    : cut && injury.follows(key) ? "a damaged end of the log" : whyInDoubt(key, injury.held(key), entry, plans);
+                    : cut && injury.follows(key)
+                            ? "a damaged end of the log"
+                            : whyInDoubt(key, injury.held(key), entry, plans);
             run.ledger.failed(
                     Check.REPAIR,
                     fault,
@@ -442,8 +444,10 @@ final class Repairs {
             Stream<KeyRecord> doubtful = entry != null
                     ? plan.unconfirmed().stream()
                     : plan.rebuild() == null ? Stream.empty() : plan.rebuild().undecided().stream();
-            boolean warned = plan.rebuild() != null && !plan.rebuild().unreadable().isEmpty();
-            if ((warned && (entry != null || wasHeld)) || doubtful.anyMatch(record -> run.keys.indexOf(record.key()) == key)) {
+            boolean warned =
+                    plan.rebuild() != null && !plan.rebuild().unreadable().isEmpty();
+            if ((warned && (entry != null || wasHeld))
+                    || doubtful.anyMatch(record -> run.keys.indexOf(record.key()) == key)) {
                 return "a lost list of segments";
             }
         }

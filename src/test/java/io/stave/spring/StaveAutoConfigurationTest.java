@@ -122,6 +122,21 @@ class StaveAutoConfigurationTest {
     }
 
     @Test
+    void cachePropertyAppliesToWritersAndReaders() {
+        for (String readOnly : List.of("false", "true")) {
+            withDirectory()
+                    .withPropertyValues("stave.cache-bytes=64MB", "stave.read-only=" + readOnly)
+                    .run(context -> assertEquals(
+                            64 << 20,
+                            context.getBean(StaveReader.class).stats().cache().limit()));
+        }
+        withDirectory()
+                .withPropertyValues("stave.cache-bytes=512")
+                .run(context ->
+                        assertTrue(context.getStartupFailure().getMessage().contains("such as 512MB: 512")));
+    }
+
+    @Test
     void compressionPropertyTurnsCompressionOnAndOff() {
         withDirectory().withPropertyValues("stave.compression=ZSTD").run(context -> {
             Stave store = context.getBean(Stave.class);

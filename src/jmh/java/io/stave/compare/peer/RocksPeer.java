@@ -11,6 +11,7 @@ import org.rocksdb.CompressionType;
 import org.rocksdb.DataBlockIndexType;
 import org.rocksdb.Env;
 import org.rocksdb.HyperClockCache;
+import org.rocksdb.LRUCache;
 import org.rocksdb.Options;
 import org.rocksdb.RestoreOptions;
 import org.rocksdb.RocksDB;
@@ -132,7 +133,7 @@ final class RocksPeer extends NamedPeer {
         List<AutoCloseable> held = new ArrayList<>();
         held.add(options);
         if (form != Variant.DEFAULT) {
-            tune(options, held, settings.memoryBytes());
+            tune(options, held, settings);
             if (forced) {
                 options.setRecycleLogFileNum(4);
             }
@@ -165,9 +166,23 @@ final class RocksPeer extends NamedPeer {
         return new BackupEngineOptions(backups.toString()).setSync(true).setMaxBackgroundOperations(4);
     }
 
-    private void tune(Options options, List<AutoCloseable> held, long memory) {
+    private static long blockCacheBytes(Settings settings) {
+        return switch (settings.cache()) {
+            case USUAL -> settings.memoryBytes() > 0 ? settings.memoryBytes() / 8 : CACHE;
+            case RECORDS -> settings.memoryBytes() / 64;
+            case BLOCKS -> settings.cacheBytes();
+        };
+    }
+
+    private void tune(Options options, List<AutoCloseable> held, Settings settings) {
+        long memory = settings.memoryBytes();
+        if (settings.cache() == Settings.Cache.RECORDS) {
+            LRUCache rows = new LRUCache(settings.cacheBytes()); // a HyperClockCache can only hold blocks
+            held.add(rows);
+            options.setRowCache(rows);
+        }
         // 0 and -1 let it choose the entry size and shard count, as its header recommends.
-        HyperClockCache cache = new HyperClockCache(memory > 0 ? memory / 8 : CACHE, 0, -1, false);
+        HyperClockCache cache = new HyperClockCache(blockCacheBytes(settings), 0, -1, false);
         BloomFilter bloom = new BloomFilter(BLOOM_BITS);
         held.add(cache);
         held.add(bloom);

@@ -89,6 +89,9 @@ final class StavePeer extends NamedPeer {
         if (paced) {
             options = options.mergePolicy(MergePolicy.automatic().bytesPerSecond(PACE));
         }
+        if (settings.cache() == Settings.Cache.RECORDS) {
+            options = options.cacheBytes(settings.cacheBytes());
+        }
         return new Open(Stave.open(directory, options));
     }
 

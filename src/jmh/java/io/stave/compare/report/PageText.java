@@ -198,12 +198,14 @@ final class PageText {
                 ./bench replica              # print the table of truncations, checkpoints and drops
                 ./bench young-data           # print the table of caches and truncated logs
                 ./bench cold                 # print the table of the cold page cache
+                ./bench hot-set              # print the table of hot keys (needs root)
+                ./bench hit-ratio            # print the table of hit ratios
                 ./bench backup               # print the table of backups and restores
                 ./bench report               # write the pages again from performance/results.json
                 ./bench                      # list the other commands, for more stores, workloads and sizes
                 ```
 
-                `run`, `quick`, `publish`, `changes`, `young-data` and `cold` need Linux, for its counters and its page cache.
+                Most of them need Linux, for its counters and its page cache.
                 """;
     }
 

@@ -1,6 +1,5 @@
 package io.stave.backup.repository;
 
-import java.util.function.BiConsumer;
 import io.stave.BackupException;
 import io.stave.backup.repository.BackupTarget.Item;
 import java.time.Duration;
@@ -15,6 +14,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 
 /**
@@ -60,8 +60,12 @@ public final class Retention {
     /** Reads every manifest, and passes it to {@code reader} in any thread. */
     public static Survey survey(Repository repository, BiConsumer<String, Backup> reader) {
         Retention retention = new Retention(repository.backups(), repository.undamaged());
-        Set<String> unreadable = repository.readEach(Repository.live(retention.listing), reader.andThen(retention::add));
-        Set<String> incomplete = retention.newestFirst.entrySet().stream().filter(backup -> !backup.getValue().whole).map(Map.Entry::getKey).collect(Collectors.toSet());
+        Set<String> unreadable =
+                repository.readEach(Repository.live(retention.listing), reader.andThen(retention::add));
+        Set<String> incomplete = retention.newestFirst.entrySet().stream()
+                .filter(backup -> !backup.getValue().whole)
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toSet());
         return new Survey(retention.decide().beforeRepairs(), incomplete, unreadable);
     }
 

@@ -1,6 +1,5 @@
 package io.stave.cli.backup;
 
-import java.util.TreeSet;
 import io.stave.backup.repository.Backup;
 import io.stave.backup.repository.Repository;
 import io.stave.backup.repository.Retention;
@@ -12,12 +11,9 @@ import io.stave.cli.terminal.TextTable;
 import io.stave.cli.terminal.Units;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import picocli.CommandLine.Command;
 
 /** {@code stave backup list}. */

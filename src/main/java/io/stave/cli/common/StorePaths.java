@@ -1,7 +1,7 @@
 package io.stave.cli.common;
 
-import io.stave.backup.repository.Repository;
 import io.stave.ForeignStoreException;
+import io.stave.backup.repository.Repository;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.DesktopFiles;
 import io.stave.engine.io.ReadOnlyDirectory;

@@ -1,7 +1,6 @@
 package io.stave.engine.common;
 
 import io.stave.engine.io.SpareMemory;
-import java.nio.file.Path;
 import java.util.function.LongUnaryOperator;
 
 /**
@@ -15,7 +14,7 @@ import java.util.function.LongUnaryOperator;
 public record WarmUpSettings(int misses, int pieceBytes, LongUnaryOperator spareMemory, WarmUpQueue queue) {
 
     public static final WarmUpSettings DEFAULT =
-            new WarmUpSettings(1000, 1 << 20, new SpareMemory(Path.of("/")), new WarmUpQueue());
+            new WarmUpSettings(1000, 1 << 20, SpareMemory.SYSTEM, new WarmUpQueue());
 
     public static final WarmUpSettings OFF =
             new WarmUpSettings(0, DEFAULT.pieceBytes, DEFAULT.spareMemory, DEFAULT.queue);

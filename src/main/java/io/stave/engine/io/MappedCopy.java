@@ -5,6 +5,7 @@ import java.lang.invoke.VarHandle;
 import java.lang.ref.Reference;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Copies out of a file mapping so that a failed page is reported by the copy itself.
@@ -37,6 +38,20 @@ public final class MappedCopy {
         } else {
             target.put(target.position(), mapped, offset, length);
             throwPendingError(length);
+        }
+    }
+
+    /** Returns null if the range is outside the mapping or cannot be read. An ordinary read then reports that. */
+    public static byte @Nullable [] tryCopy(Mapping mapping, int offset, int length) {
+        if (offset < 0 || length > mapping.length() - offset) {
+            return null;
+        }
+        try {
+            byte[] bytes = new byte[length];
+            copy(mapping.buffer(), offset, bytes, length);
+            return bytes;
+        } catch (InternalError e) {
+            return null;
         }
     }
 

@@ -50,6 +50,11 @@ public interface Mapping {
         return Residency.of(buffer(), offset, length);
     }
 
+    /** Whether {@link #resident} can ever return false on this platform. */
+    default boolean reportsResidency() {
+        return Residency.isSupported();
+    }
+
     /** Whether {@link #resident} has to time a read of the range, and so may mistake a delay for a cache miss. */
     default boolean estimatesResidency() {
         return false;

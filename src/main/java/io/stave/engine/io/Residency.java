@@ -19,6 +19,10 @@ final class Residency {
 
     private Residency() {}
 
+    static boolean isSupported() {
+        return supported;
+    }
+
     /** Returns false only if the platform reports a page of the range as not resident. Makes one system call. */
     static boolean of(ByteBuffer memory, int offset, int length) {
         boolean asked = supported

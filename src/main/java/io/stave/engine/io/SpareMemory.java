@@ -23,10 +23,33 @@ public final class SpareMemory implements LongUnaryOperator {
 
     private static final String V1_CONTROLLER = "memory";
 
+    private static final FilePages MACHINE = new FilePages("Active(file):", "Inactive(file):", "Dirty:", "Writeback:");
+    private static final FilePages CGROUP_V1 =
+            new FilePages("total_active_file", "total_inactive_file", "total_dirty", "total_writeback");
+    private static final FilePages CGROUP_V2 =
+            new FilePages("active_file", "inactive_file", "file_dirty", "file_writeback");
+
+    public static final SpareMemory SYSTEM = new SpareMemory(Path.of("/"));
+
     private final Path root;
 
     /** The cgroup's directory and its visible ancestors. Null until first needed. */
     private volatile @Nullable List<Path> cgroups;
+
+    /** The names of the counters of the page cache. Sandboxes omit some. */
+    private record FilePages(String active, String inactive, String dirty, String writeback) {
+
+        /** The kernel does not tell which unwritten pages are inactive, so all are assumed to be. */
+        long reclaimable(String text, boolean all) {
+            return all
+                    ? count(text, inactive) + count(text, active)
+                    : count(text, inactive) - count(text, dirty) - count(text, writeback);
+        }
+
+        private static long count(String text, String name) {
+            return find(text, name).orElse(0);
+        }
+    }
 
     /** {@code root} contains {@code proc} and {@code sys}. */
     public SpareMemory(Path root) {
@@ -41,17 +64,33 @@ public final class SpareMemory implements LongUnaryOperator {
     @Override
     public long applyAsLong(long kept) {
         try {
-            String machine = read(root.resolve("proc/meminfo"));
-            long total = 1024 * field(machine, "MemTotal:");
-            long inactive = 1024 * clean(machine, "Inactive(file):", "Dirty:", "Writeback:");
-            long spare = spare(total, total - 1024 * field(machine, "MemFree:"), inactive - kept);
-            for (Path cgroup : cgroups()) {
-                spare = Math.min(spare, spareIn(cgroup, kept));
-            }
-            return Math.max(0, spare);
+            return spare(false, kept);
         } catch (IOException | RuntimeException e) {
             return 0;
         }
+    }
+
+    /**
+     * Returns the bytes that the process can allocate at the expense of the whole page cache, or {@link Long#MAX_VALUE}
+     * if that cannot be determined.
+     */
+    public long available() {
+        try {
+            return spare(true, 0);
+        } catch (IOException | RuntimeException e) {
+            return Long.MAX_VALUE;
+        }
+    }
+
+    private long spare(boolean allFiles, long kept) throws IOException {
+        String machine = read(root.resolve("proc/meminfo"));
+        long total = 1024 * field(machine, "MemTotal:");
+        long files = 1024 * MACHINE.reclaimable(machine, allFiles);
+        long spare = spare(total, total - 1024 * field(machine, "MemFree:"), files - kept);
+        for (Path cgroup : cgroups()) {
+            spare = Math.min(spare, spareIn(cgroup, allFiles, kept));
+        }
+        return Math.max(0, spare);
     }
 
     private static long spare(long limit, long used, long reclaimable) {
@@ -59,32 +98,22 @@ public final class SpareMemory implements LongUnaryOperator {
         return limit - limit / RESERVE_DIVISOR - Math.max(0, used - Math.max(0, reclaimable));
     }
 
-    /**
-     * The kernel does not tell which unwritten pages are inactive, so all are assumed to be. Sandboxes omit counters.
-     */
-    private static long clean(String text, String inactive, String dirty, String writeback) {
-        return find(text, inactive).orElse(0)
-                - find(text, dirty).orElse(0)
-                - find(text, writeback).orElse(0);
-    }
-
-    private static long spareIn(Path cgroup, long kept) throws IOException {
+    private static long spareIn(Path cgroup, boolean allFiles, long kept) throws IOException {
         Path statFile = cgroup.resolve("memory.stat");
         Path usage = cgroup.resolve("memory.usage_in_bytes");
         if (Files.exists(usage)) {
             String stat = read(statFile);
-            long inactive = clean(stat, "total_inactive_file", "total_dirty", "total_writeback");
+            long files = CGROUP_V1.reclaimable(stat, allFiles);
             // Unlike memory.limit_in_bytes, this includes the ancestors that a container cannot see.
-            return spare(field(stat, "hierarchical_memory_limit"), number(usage), inactive - kept);
+            return spare(field(stat, "hierarchical_memory_limit"), number(usage), files - kept);
         }
         Path max = cgroup.resolve("memory.max");
         if (Files.notExists(max)) {
             return Long.MAX_VALUE; // the root of version 2, or a group without the controller
         }
         long limit = Math.min(number(max), number(cgroup.resolve("memory.high")));
-        long inactive =
-                Files.exists(statFile) ? clean(read(statFile), "inactive_file", "file_dirty", "file_writeback") : 0;
-        return spare(limit, number(cgroup.resolve("memory.current")), inactive - kept);
+        long files = Files.exists(statFile) ? CGROUP_V2.reclaimable(read(statFile), allFiles) : 0;
+        return spare(limit, number(cgroup.resolve("memory.current")), files - kept);
     }
 
     private List<Path> cgroups() throws IOException {

@@ -306,6 +306,7 @@ final class MergeJob {
                                 copy,
                                 (int) entry.offset(),
                                 entry.length());
+                context.store().reads.cached().moved(entries.high(i), copy, (int) entry.offset(), entry.length());
             }
             progress.advanceCommitted(MergeProgress.REPOINT);
         });

@@ -48,7 +48,7 @@ final class DeferredReads implements NonBlockingReads {
         this.counters = counters;
     }
 
-    private record ColdRecord(Segment segment, Mapping mapping, Location at) {}
+    private record ColdRecord(long high, Segment segment, Mapping mapping, Location at) {}
 
     /** Returns null if the key is absent, cached or a blob's. The caller is inside the epoch. */
     private @Nullable ColdRecord locateCold(byte[] bytes) {
@@ -62,7 +62,10 @@ final class DeferredReads implements NonBlockingReads {
             }
             Segment segment = view.segmentOf(at);
             Mapping mapping = segment.mapping();
-            return cold.check(mapping, at.offset, at.length) ? new ColdRecord(segment, mapping, at) : null;
+            return !path.cached().contains(fingerprint.high, segment, at.offset)
+                            && cold.check(mapping, at.offset, at.length)
+                    ? new ColdRecord(fingerprint.high, segment, mapping, at)
+                    : null;
         } catch (StaveException e) {
             return null; // the ordinary read reports it
         }
@@ -110,6 +113,8 @@ final class DeferredReads implements NonBlockingReads {
             path.warmUp.missed(record.mapping);
             byte[] fetched = cold.fetch(record.mapping, record.at.offset, record.at.length);
             events.ended(jfrEvent, "read");
+            path.cached().countDiskRead(record.segment, record.at.offset, record.at.length);
+            path.cached().add(record.high, record.segment, record.at.offset, fetched);
             decoder.beforeCopy();
             RecordReader reader = READER.get();
             try (RecordReader.Loan loan = reader.lend(record.segment, record.at, fetched, KeyBytes.of(key))) {
@@ -144,8 +149,25 @@ final class DeferredReads implements NonBlockingReads {
         // File reads need no epoch.
         ParallelReads.run(records.size(), i -> {
             ColdRecord record = records.get(i);
-            cold.load(record.mapping, record.at.offset, record.at.length);
+            path.cached().countDiskRead(record.segment, record.at.offset, record.at.length);
+            if (path.cached().isOn()) {
+                cache(record, cold.fetch(record.mapping, record.at.offset, record.at.length));
+            } else {
+                cold.load(record.mapping, record.at.offset, record.at.length);
+            }
         });
+    }
+
+    /** The reads that follow will find the record in the page cache, and so would not offer it. */
+    private void cache(ColdRecord record, byte @Nullable [] bytes) {
+        int slot = epoch.enter();
+        try {
+            if (!path.isClosed()) {
+                path.cached().add(record.high, record.segment, record.at.offset, bytes);
+            }
+        } finally {
+            epoch.exit(slot);
+        }
     }
 
     private List<ColdRecord> coldRecords(List<byte[]> keys) {

@@ -26,8 +26,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads single records: hashes the key, looks it up in the keydir, then copies the record out of its segment and
- * verifies it, all inside the reader epoch (I9). Thread-safe; no read waits for another call (I11).
+ * Reads single records: hashes the key, looks it up in the keydir, then copies the record out of its segment or the
+ * cache and verifies it, all inside the reader epoch (I9). Thread-safe; no read waits for another call (I11).
  */
 public final class PointReads {
 
@@ -35,6 +35,7 @@ public final class PointReads {
 
     private final ReadPath path;
     private final ColdReads cold;
+    private final CachedRecords cached;
     private final RecordHeads heads;
     private final KeyHash hash;
     private final ReaderEpoch epoch;
@@ -49,6 +50,9 @@ public final class PointReads {
         final Location location = new Location();
         final RecordReader reader = new RecordReader();
 
+        @SuppressWarnings("UnusedVariable") // keeps the load from being optimized away
+        long prefetched;
+
         // The location of the last record that was found to have expired, if any.
         boolean expired;
         int expiredSegment;
@@ -58,6 +62,7 @@ public final class PointReads {
     PointReads(ReadPath path, ReadContext store, ColdReads cold, Counters counters) {
         this.path = path;
         this.cold = cold;
+        this.cached = path.cached();
         this.heads = new RecordHeads(cold, store.clock());
         this.hash = store.hash();
         this.epoch = store.epoch();
@@ -208,7 +213,7 @@ public final class PointReads {
         int slot = epoch.enterCall();
         try {
             for (Segment segment = locate(scratch, key); segment != null; segment = locate(scratch, key)) {
-                ObservedVersion record = peek(scratch, segment, key);
+                ObservedVersion record = peek(scratch, scratch.fingerprint.high, segment, key);
                 if (!expired(scratch, record.expiry())) {
                     return VersionedValue.of(null, record);
                 }
@@ -245,7 +250,7 @@ public final class PointReads {
         try {
             for (Segment segment = locate(scratch, key); segment != null; segment = locate(scratch, key)) {
                 Location at = scratch.location;
-                byte[] fetched = fetch(segment, at.offset, at.length);
+                byte[] fetched = fetch(scratch.fingerprint.high, segment, at.offset, at.length);
                 RecordReader.Loan loan = scratch.reader.lend(segment, at, fetched, key);
                 if (expired(scratch)) {
                     loan.close();
@@ -286,7 +291,8 @@ public final class PointReads {
                 if (!expires(at)) {
                     return true;
                 }
-                ObservedVersion record = known != null && known.isAt(at) ? known : peek(scratch, segment, key);
+                ObservedVersion record =
+                        known != null && known.isAt(at) ? known : peek(scratch, scratch.fingerprint.high, segment, key);
                 if (!expired(scratch, record.expiry())) {
                     return true;
                 }
@@ -300,14 +306,14 @@ public final class PointReads {
     }
 
     /** Reads the version and expiry of the record that was located, without its value if that is long. */
-    private ObservedVersion peek(Scratch scratch, Segment segment, KeyBytes key) {
+    private ObservedVersion peek(Scratch scratch, long high, Segment segment, KeyBytes key) {
         ObservedVersion head = heads.read(segment, scratch.location.offset, scratch.location.length, key);
-        return head == null ? verify(scratch, segment, key) : head;
+        return head == null ? verify(scratch, high, segment, key) : head;
     }
 
-    private ObservedVersion verify(Scratch scratch, Segment segment, KeyBytes key) {
+    private ObservedVersion verify(Scratch scratch, long high, Segment segment, KeyBytes key) {
         Location at = scratch.location;
-        scratch.reader.verify(segment, at, fetch(segment, at.offset, at.length), key);
+        scratch.reader.verify(segment, at, fetch(high, segment, at.offset, at.length), key);
         return lastRecord(scratch);
     }
 
@@ -345,7 +351,7 @@ public final class PointReads {
             }
             Segment segment = now.segmentOf(at);
             try {
-                return evenIfDamaged ? peek(scratch, segment, key) : verify(scratch, segment, key);
+                return evenIfDamaged ? peek(scratch, high, segment, key) : verify(scratch, high, segment, key);
             } catch (CorruptionException | StoreIOException e) {
                 RuntimeException failure =
                         e instanceof CorruptionException damage ? events.corruption(damage.withKey(copy(key))) : e;
@@ -362,13 +368,20 @@ public final class PointReads {
 
     /** Returns a copy of the record at a location, live or not, or null if a merge has replaced the segment. */
     public @Nullable RecordCursor record(Segment segment, int offset, int length) {
+        return record(segment, offset, length, null);
+    }
+
+    /** The same for a lookup of {@code key}, which uses the cache unless that is null. */
+    public @Nullable RecordCursor record(Segment segment, int offset, int length, byte @Nullable [] key) {
         Scratch scratch = SCRATCH.get();
         int slot = epoch.enter();
         try {
             if (!path.view().segments().isUnreplaced(segment)) {
                 return null;
             }
-            byte[] fetched = fetch(segment, offset, length);
+            byte[] fetched = key == null || !cached.isOn()
+                    ? fetch(segment, offset, length)
+                    : fetch(fingerprint(KeyBytes.of(key)).high, segment, offset, length);
             return scratch.reader.copy(segment, offset, length, fetched);
         } finally {
             epoch.exit(slot);
@@ -396,6 +409,7 @@ public final class PointReads {
         ReadPath.View now = path.view();
         Fingerprint fingerprint = scratch.fingerprint;
         Location at = scratch.location;
+        scratch.prefetched = cached.prefetch(fingerprint.high); // overlaps with the wait for the keydir's slot
         if (!now.find(fingerprint.high, fingerprint.low, key, at)) {
             counters.misses.increment();
             return null;
@@ -438,10 +452,30 @@ public final class PointReads {
 
     private byte[] value(Scratch scratch, Segment segment, KeyBytes key, @Nullable Extent ahead) {
         Location at = scratch.location;
-        byte[] fetched = ahead != null && ahead.contains(segment.mapping(), at.offset, at.length)
-                ? ahead.record(at.offset, at.length)
-                : fetch(segment, at.offset, at.length);
+        long high = scratch.fingerprint.high;
+        if (ahead == null || !ahead.contains(segment.mapping(), at.offset, at.length)) {
+            return scratch.reader.value(segment, at, fetch(high, segment, at.offset, at.length), key);
+        }
+        byte[] fetched = ahead.record(at.offset, at.length);
+        if (fetched != null) {
+            cached.countDiskRead(segment, at.offset, at.length);
+            cached.add(high, segment, at.offset, fetched);
+        }
         return scratch.reader.value(segment, at, fetched, key);
+    }
+
+    /** Like the next method, but tries the cache first. {@code high} is from the key's fingerprint. */
+    private byte @Nullable [] fetch(long high, Segment segment, int offset, int length) {
+        byte[] record = cached.get(high, segment, offset, length);
+        if (record != null) {
+            return record;
+        }
+        record = fetch(segment, offset, length);
+        if (record == null) {
+            return cached.addMapped(high, segment, offset, length);
+        }
+        cached.add(high, segment, offset, record);
+        return record;
     }
 
     /** Returns the bytes of a cold record, or null if it should be read through the mapping. */
@@ -451,6 +485,7 @@ public final class PointReads {
             return null;
         }
         path.warmUp.missed(mapping);
+        cached.countDiskRead(segment, offset, length);
         return cold.fetch(mapping, offset, length);
     }
 }

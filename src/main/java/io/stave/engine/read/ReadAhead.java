@@ -7,6 +7,7 @@ import io.stave.engine.io.Mapping;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.segments.ReaderEpoch;
+import io.stave.engine.segments.Segment;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
@@ -101,7 +102,7 @@ public final class ReadAhead {
     /**
      * Fetches the records of the first few keys, at least one. No read is in flight on return.
      *
-     * @return the extent of each of those keys, or null for one that was not found
+     * @return the extent of each of those keys, or null for one that was not found or is in the record cache
      */
     public List<@Nullable Extent> fetch(List<byte[]> keys) {
         List<@Nullable Extent> byKey = new ArrayList<>();
@@ -173,9 +174,11 @@ public final class ReadAhead {
         Fingerprint fingerprint = path.fingerprint(key);
         try {
             ReadPath.View view = path.view();
-            return view.find(fingerprint.high, fingerprint.low, key, at)
-                    ? view.segmentOf(at).mapping()
-                    : null;
+            if (!view.find(fingerprint.high, fingerprint.low, key, at)) {
+                return null;
+            }
+            Segment segment = view.segmentOf(at);
+            return path.cached().contains(fingerprint.high, segment, at.offset) ? null : segment.mapping();
         } catch (StaveException e) {
             return null;
         }

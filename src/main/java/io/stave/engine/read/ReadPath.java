@@ -1,5 +1,6 @@
 package io.stave.engine.read;
 
+import io.stave.Options;
 import io.stave.StoreClosedException;
 import io.stave.engine.common.Counters;
 import io.stave.engine.common.EngineSettings;
@@ -39,6 +40,7 @@ public final class ReadPath {
     private final StoreDirectory directory;
     private final ReaderEpoch epoch;
     final ColdReads cold = new ColdReads();
+    private final CachedRecords cached;
     private final PointReads points;
     private final ReadAhead ahead;
     private final NonBlockingReads deferred;
@@ -90,12 +92,19 @@ public final class ReadPath {
         }
     }
 
-    public ReadPath(ReadContext store, Counters counters, EngineSettings settings, BooleanSupplier keydirLoading) {
+    public ReadPath(
+            ReadContext store,
+            Counters counters,
+            Options options,
+            EngineSettings engine,
+            BooleanSupplier keydirLoading) {
+        EngineSettings settings = engine.limitedBy(options);
         this.directory = store.directory();
         this.epoch = store.epoch();
         this.view = new View(null, store.keydir(), store.segments(), Drops.NONE);
         this.warmUp = new WarmUpTrigger(WarmUpTarget.RECORDS, this, epoch, counters, settings, keydirLoading);
         this.hintWarmUp = new WarmUpTrigger(WarmUpTarget.HINTS, this, epoch, counters, settings, keydirLoading);
+        this.cached = new CachedRecords(directory, options, cold);
         this.points = new PointReads(this, store, cold, counters);
         this.ahead = new ReadAhead(this, epoch, cold);
         this.deferred = new DeferredReads(this, store, counters);
@@ -103,6 +112,10 @@ public final class ReadPath {
 
     public PointReads points() {
         return points;
+    }
+
+    public CachedRecords cached() {
+        return cached;
     }
 
     public ReadAhead ahead() {
@@ -263,6 +276,10 @@ public final class ReadPath {
     /** Rejects new reads. Reads in progress continue. */
     public void close() {
         closed = true;
+    }
+
+    boolean isClosed() {
+        return closed;
     }
 
     /** Throws if the store is closed. */

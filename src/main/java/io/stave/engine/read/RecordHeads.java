@@ -69,15 +69,6 @@ public final class RecordHeads {
             return null;
         }
         byte[] bytes = cold.isCold(mapping, offset, length) ? cold.fetch(mapping, offset, length) : null;
-        if (bytes != null) {
-            return bytes;
-        }
-        try {
-            bytes = new byte[length];
-            MappedCopy.copy(mapping.buffer(), offset, bytes, length);
-            return bytes;
-        } catch (InternalError e) {
-            return null; // the full read reports it
-        }
+        return bytes == null ? MappedCopy.tryCopy(mapping, offset, length) : bytes;
     }
 }

@@ -138,10 +138,10 @@ public final class SecondaryStore {
         this.blobFiles = new BlobFiles(directory, events, true);
         Counters counters = new Counters();
         HardLinks links = new HardLinks(directory, () -> this.view.segments().list());
-        this.stats = new StatsReport(counters, events, firstLoad::report, links::bytes);
         ReadContext reading =
                 new ReadContext(directory, hash, view.keydir(), view.segments(), epoch, clock, events, blobFiles);
-        this.reads = new ReadPath(reading, counters, settings.limitedBy(options), firstLoad::isRunning);
+        this.reads = new ReadPath(reading, counters, options, settings, firstLoad::isRunning);
+        this.stats = new StatsReport(counters, reads.cached(), events, firstLoad::report, links::bytes);
         reads.publish(null, view.drops());
         this.completeFrom = completeFrom(view);
         this.changes = new StoreChanges.Store(
@@ -210,6 +210,7 @@ public final class SecondaryStore {
                 view.load().opened(load.report(view, Duration.ofNanos(Platform.nanoTime() - started)));
                 SecondaryStore store = new SecondaryStore(
                         directory, events, hash, reclaimer, epoch, manifests, log, view, options, settings);
+                store.reads.cached().open();
                 view.load().start(store::loadFailed);
                 return store;
             }
@@ -356,6 +357,9 @@ public final class SecondaryStore {
     private boolean replace(SecondaryView previous, SecondaryView loaded) {
         SecondaryView next = includeDroppedDeletes(loaded);
         completeFrom = completeFrom(next);
+        next.segments()
+                .list()
+                .forEach(segment -> segment.succeed(previous.segments().get(segment.handle())));
         reads.publish(new ReadPath.View(null, next.keydir(), next.segments(), next.drops()));
         view = next;
 
@@ -514,6 +518,7 @@ public final class SecondaryStore {
                 if (reclaimer.close()) {
                     view.mappings().forEach(Mapping::release);
                     view.freeKeydir();
+                    reads.cached().close();
                 } else {
                     new StoreLog(directory.path()).warn(Reclaimer.STUCK_READ, null);
                 }

@@ -160,7 +160,7 @@ final class RebuildInspection {
                                 List.copyOf(leftovers),
                                 undecided,
                                 warnings.missing().size(),
- unreadable.stream().map(LostDrops.Missing::name).toList(),
+                                unreadable.stream().map(LostDrops.Missing::name).toList(),
                                 warnings.list(damages, unreadable, lostDrops)),
                         puts.stream().filter(put -> !merges.wasDropped(put)).toList())
                 .withLostDrops(lostDrops);

@@ -44,12 +44,15 @@ public final class Segment implements SegmentSource {
     /** The earliest expiry of a segment in which nothing expires. */
     public static final long NO_EXPIRY = Long.MAX_VALUE;
 
+    private static final AtomicLong SERIALS = new AtomicLong();
+
     private final long id;
     private final String name;
     private final StoreId storeId;
     private final SegmentHint hint;
     private final SequenceIndex sequences = new SequenceIndex();
 
+    private long serial = SERIALS.incrementAndGet();
     private volatile Mapping mapping;
     private volatile State state = State.ACTIVE;
     private volatile long length;
@@ -144,6 +147,19 @@ public final class Segment implements SegmentSource {
     @Override
     public long id() {
         return id;
+    }
+
+    /** Identifies its content within this process. The id does not: a store that was rolled back uses it again. */
+    public long serial() {
+        return serial;
+    }
+
+    /** Takes the serial of an earlier instance if that has the same mapping. Called before this one is published. */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
+    public void succeed(@Nullable Segment earlier) {
+        if (earlier != null && earlier.mapping == mapping) {
+            serial = earlier.serial;
+        }
     }
 
     /** The id as stored in the keydir. */

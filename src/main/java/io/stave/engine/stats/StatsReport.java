@@ -13,6 +13,7 @@ import io.stave.engine.lock.Platform;
 import io.stave.engine.merge.Merger;
 import io.stave.engine.query.Queries;
 import io.stave.engine.query.snapshot.Snapshots;
+import io.stave.engine.read.CachedRecords;
 import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.PinnedFiles;
@@ -32,14 +33,20 @@ public final class StatsReport {
 
     private final long opened = Platform.nanoTime();
     private final Counters counters;
+    private final CachedRecords cached;
     private final EventDispatcher events;
     private final Supplier<RecoveryReport> recovery;
     private final LongSupplier linkedBytes;
 
     /** Creates the report for a store that is being opened. */
     public StatsReport(
-            Counters counters, EventDispatcher events, Supplier<RecoveryReport> recovery, LongSupplier linkedBytes) {
+            Counters counters,
+            CachedRecords cached,
+            EventDispatcher events,
+            Supplier<RecoveryReport> recovery,
+            LongSupplier linkedBytes) {
         this.counters = counters;
+        this.cached = cached;
         this.events = events;
         this.recovery = recovery;
         this.linkedBytes = linkedBytes;
@@ -85,7 +92,8 @@ public final class StatsReport {
                 queries.sizeStats(),
                 snapshots.transactionStats(counters.transactions),
                 store.reads.drops().list().size(),
-                damage(list, store.damage.blobs().size(), scrubAgeNanos(scrub)));
+                damage(list, store.damage.blobs().size(), scrubAgeNanos(scrub)),
+                cached.stats());
     }
 
     /** Returns the statistics of a read-only store, without {@code absentKeys} of those in its keydir. */
@@ -116,7 +124,8 @@ public final class StatsReport {
                 new Stats.Sizes(0, 0),
                 counters.transactions.stats(0, 0),
                 drops.list().size(),
-                damage(list, damagedBlobs, 0));
+                damage(list, damagedBlobs, 0),
+                cached.stats());
     }
 
     private Stats.Damage damage(List<SegmentStats> segments, int blobs, long scrubAgeNanos) {

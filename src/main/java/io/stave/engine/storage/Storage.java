@@ -142,7 +142,7 @@ public final class Storage {
             manifestEditor.beginEpoch(epochId(manifest.generation()), lastSequence);
             BlobFiles blobFiles = new BlobFiles(directory, events, false);
             this.reading = new ReadContext(directory, hash, load.keydir(), segments, epoch, clock, events, blobFiles);
-            this.reads = new ReadPath(reading, counters, settings.limitedBy(options), load::isRunning);
+            this.reads = new ReadPath(reading, counters, options, settings, load::isRunning);
             if (manifestEditor.allowsDrops()) {
                 reads.publish(null, Drops.of(manifest.unfinishedDrops(), manifest.lastSealedSequence()));
                 manifestEditor.retention().dropping(reads.drops().lastSilent());
@@ -187,6 +187,7 @@ public final class Storage {
 
     /** Reserves disk space. From now on, {@code onDiskFull} is called when an append is rejected for lack of it. */
     public void start(Runnable onDiskFull) {
+        reads.cached().open();
         diskFull = onDiskFull;
         space.refill();
         ZstdLibrary.addLender(zstdLender);
@@ -207,8 +208,7 @@ public final class Storage {
         StoreLock held = lock;
         try (directory;
                 held) {
-            reclaimer.close();
-            keydirHandle.close();
+            freeMemory(recovered);
         } catch (IOException | RuntimeException | Error e) {
             cause.addSuppressed(e);
         }
@@ -227,16 +227,24 @@ public final class Storage {
             freed = true;
             segments.all().forEach(segment -> segment.hint().close());
             if (readersLeft) {
-                segments.all().forEach(segment -> segment.mapping().release());
-                reading.keydir().close();
-                load.abandon();
-                reclaimer.close(); // frees the tables that the keydir just retired
-                keydirHandle.close();
+                reads.cached().close();
+                freeMemory(recovered);
             }
             closeLog.run();
             ZstdLibrary.removeLender(zstdLender);
             space.close();
         }
+    }
+
+    /** {@code loaded} is null if the recovery has failed. */
+    private void freeMemory(Recovery.@Nullable Recovered loaded) {
+        if (loaded != null) {
+            loaded.segments().all().forEach(segment -> segment.mapping().release());
+            loaded.load().keydir().close();
+            loaded.load().abandon();
+        }
+        reclaimer.close(); // frees the tables that the keydir just retired
+        keydirHandle.close();
     }
 
     private void unlock() throws IOException {

@@ -56,6 +56,15 @@ class SpareMemoryTest {
     }
 
     @Test
+    void wholePageCacheIsAvailableForAllocations() throws IOException {
+        limit("pod/app", "1000", "max", 1000);
+        write("sys/fs/cgroup/pod/app/memory.stat", "inactive_file 200\nactive_file 300\nfile_dirty 50");
+        assertEquals(400, new SpareMemory(root).available());
+        Files.delete(root.resolve("proc/meminfo"));
+        assertEquals(Long.MAX_VALUE, new SpareMemory(root).available(), "unknown, as outside Linux");
+    }
+
+    @Test
     void cleanInactiveCacheOfTheMachineIsSpareUnlessTheCallerNeedsIt() throws IOException {
         Files.delete(root.resolve("proc/self/cgroup"));
         write(

@@ -10,7 +10,9 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -80,7 +82,9 @@ public final class GateDirectory implements StoreDirectory {
     /** Overrides the usable space unless -1. */
     private volatile long usable = -1;
 
+    private final List<Mapping> allocations = Collections.synchronizedList(new ArrayList<>());
     private volatile boolean resident = true;
+    private volatile boolean reportsResidency = true;
     private volatile boolean syncs = true;
 
     public GateDirectory(StoreDirectory directory) {
@@ -137,6 +141,11 @@ public final class GateDirectory implements StoreDirectory {
         return mappings.get();
     }
 
+    /** All memory that was allocated, even if it has been released. */
+    public List<Mapping> allocations() {
+        return List.copyOf(allocations);
+    }
+
     /** Returns the number of writes over previously written bytes. */
     public int overwrites() {
         return overwrites.get();
@@ -150,6 +159,12 @@ public final class GateDirectory implements StoreDirectory {
     /** Overrides the usable space; -1 restores the real one. */
     public void usable(long bytes) {
         usable = bytes;
+    }
+
+    /** Makes mappings behave as on a platform that cannot tell which pages are resident. */
+    public void hideResidency() {
+        resident = true;
+        reportsResidency = false;
     }
 
     /** Sets whether mappings report their pages as resident; the default is true. */
@@ -311,7 +326,9 @@ public final class GateDirectory implements StoreDirectory {
     @Override
     public Mapping allocate(long bytes) {
         beforeMemory(FileOp.ALLOCATE, "", (int) bytes);
-        return new Mapped("", directory.allocate(bytes));
+        Mapping memory = directory.allocate(bytes);
+        allocations.add(memory);
+        return new Mapped("", memory);
     }
 
     @Override
@@ -457,6 +474,11 @@ public final class GateDirectory implements StoreDirectory {
         @Override
         public int length() {
             return mapping.length();
+        }
+
+        @Override
+        public boolean reportsResidency() {
+            return reportsResidency;
         }
 
         @Override

@@ -223,8 +223,13 @@ final class OpenSnapshot implements PinnedFiles.Holder {
 
     /** Reads a record in one of the snapshot's segments. It is valid until the calling thread reads another. */
     RecordCursor read(int handle, int offset, int length) throws IOException {
+        return read(handle, offset, length, null);
+    }
+
+    /** The same for a lookup of {@code key}, which uses the cache unless that is null. */
+    RecordCursor read(int handle, int offset, int length, byte @Nullable [] key) throws IOException {
         Segment segment = point.segment(handle);
-        RecordCursor record = snapshots.reads().points().record(segment, offset, length);
+        RecordCursor record = snapshots.reads().points().record(segment, offset, length, key);
         if (record != null) {
             return record;
         }

@@ -124,7 +124,7 @@ final class SnapshotLookup {
         }
         try {
             RecordCursor record = found == VisibilityCheck.Found.IN_SNAPSHOT
-                    ? snapshot.read(at.segment, at.offset, at.length)
+                    ? snapshot.read(at.segment, at.offset, at.length, key)
                     : readCopy(at);
             if (record != null) {
                 return isVisible(record) ? convert.apply(record) : null;
@@ -144,7 +144,7 @@ final class SnapshotLookup {
     private @Nullable RecordCursor readCopy(Location at) {
         Segment segment = visibility.segment();
         try {
-            return segment == null ? null : snapshots.reads().points().record(segment, at.offset, at.length);
+            return segment == null ? null : snapshots.reads().points().record(segment, at.offset, at.length, key);
         } catch (CorruptionException e) {
             CorruptionException unused = snapshots.corruption(e);
             return null;

@@ -1,5 +1,6 @@
 package io.stave.server.commands;
 
+import io.stave.Options;
 import io.stave.cli.common.CommandException;
 import io.stave.cli.common.Durations;
 import io.stave.cli.common.Sizes;
@@ -34,6 +35,12 @@ final class OptionValues {
 
     static long size(String option, String text) {
         return read(option, text, Sizes::parse);
+    }
+
+    static long cacheSize(String option, String text) {
+        return read(option, text, size -> Options.defaults()
+                .cacheBytes(Sizes.parse(size))
+                .cacheBytes());
     }
 
     /** Validates a backup target, rejecting a path that contains unexpanded shell syntax. */

@@ -125,6 +125,14 @@ public final class ServeCommand implements Callable<Integer> {
             description = "How often to verify all stored data in the background; 0 for never. Default: 7d.")
     private String scrubEvery = "7d";
 
+    @Option(
+            names = "--cache",
+            paramLabel = "SIZE",
+            defaultValue = "0",
+            description = "Memory outside the heap for records that are read often, such as 2G. It helps if the data"
+                    + " is larger than memory. Default: 0, for none.")
+    private String cache = "0";
+
     @Option(names = "--tls-cert", paramLabel = "FILE", description = "Certificate chain for TLS, PEM.")
     private @Nullable Path certificate;
 
@@ -357,6 +365,7 @@ public final class ServeCommand implements Callable<Integer> {
                 durability,
                 compression.selected(),
                 "0".equals(scrubEvery) ? Duration.ZERO : OptionValues.time("--scrub-every", scrubEvery),
+                OptionValues.cacheSize("--cache", cache),
                 certificate,
                 privateKey,
                 allowed,

@@ -149,8 +149,10 @@ public final class Server implements AutoCloseable {
         }
         if (settings.join() == null && !NodeDirectory.isNode(data)) {
             requireNoLostNode(data);
-            Options options =
-                    Options.defaults().durability(settings.durability()).scrubPeriod(settings.scrubPeriod());
+            Options options = Options.defaults()
+                    .durability(settings.durability())
+                    .scrubPeriod(settings.scrubPeriod())
+                    .cacheBytes(settings.cacheBytes());
             Compression compression = settings.compression();
             return StandaloneService.open(
                     store,
@@ -171,7 +173,7 @@ public final class Server implements AutoCloseable {
             if (!NodeDirectory.isNode(data)) {
                 ClusterBootstrap.join(data, Objects.requireNonNull(settings.join()), settings.clusterAddress());
             }
-            NodeHost host = NodeHost.of(data, settings.scrubPeriod());
+            NodeHost host = NodeHost.of(data, settings.scrubPeriod(), settings.cacheBytes());
             return ClusterService.open(data, host, settings.bytes(), settings.region(), settings.compression());
         } catch (IllegalArgumentException | IOException e) {
             throw new StartException(e.getMessage(), e);

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param durability what an acknowledged write survives
  * @param compression how merges store values; null to keep the data as it is
  * @param scrubPeriod the time for one pass of the background scrub; zero for no scrub
+ * @param cacheBytes the size of the record cache, for all shards together; 0 for none
  * @param certificate the PEM certificate chain; null for no TLS
  * @param privateKey the PEM private key
  * @param allowed the networks that may connect, such as {@code 10.0.0.0/8}; empty for all
@@ -41,6 +42,7 @@ public record Settings(
         Durability durability,
         @Nullable Compression compression,
         Duration scrubPeriod,
+        long cacheBytes,
         @Nullable Path certificate,
         @Nullable Path privateKey,
         List<String> allowed,

@@ -5,10 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.Options;
 import io.stave.Stave;
 import io.stave.cli.common.CommandException;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.Terminal;
+import io.stave.server.cluster.ClusterBootstrap;
+import io.stave.server.cluster.NetworkTest;
 import io.stave.server.lifecycle.Server;
 import io.stave.server.lifecycle.Settings;
 import io.stave.server.lifecycle.StartException;
@@ -27,8 +30,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
@@ -75,6 +81,36 @@ class SettingsTest {
                 }
             }
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void cacheReachesTheStores(boolean isNode) throws IOException, InterruptedException {
+        if (isNode) {
+            ClusterBootstrap.create(directory, "127.0.0.1:" + NetworkTest.freePort());
+        }
+        Settings settings =
+                settings(Map.of("STAVE_CACHE", "64M"), "--data=" + directory, "--http-port=0", "--redis-port=0");
+        try (Server server = Server.start(settings)) {
+            URI uri = URI.create("http://127.0.0.1:" + server.httpPort() + "/metrics");
+            String metrics = HttpClient.newHttpClient()
+                    .send(HttpRequest.newBuilder(uri).build(), BodyHandlers.ofString())
+                    .body();
+            assertTrue(
+                    Pattern.compile("stave_cache_limit_bytes\\S* 6.7108864E7")
+                            .matcher(metrics)
+                            .find(),
+                    metrics);
+        }
+        assertThrows(CommandException.class, () -> settings(Map.of(), "--cache=512"));
+    }
+
+    @Test
+    void scrubPeriodIsAWeekUnlessItIsSet() {
+        assertEquals(Options.defaults().scrubPeriod(), settings(Map.of()).scrubPeriod());
+        assertEquals(
+                Duration.ofHours(12), settings(Map.of(), "--scrub-every=12h").scrubPeriod());
+        assertEquals(Duration.ZERO, settings(Map.of("STAVE_SCRUB_EVERY", "0")).scrubPeriod());
     }
 
     @Test

@@ -87,6 +87,7 @@ public final class TestServer {
                 durability,
                 null,
                 Options.defaults().scrubPeriod(),
+                0,
                 certificate,
                 privateKey,
                 allowed,

@@ -53,11 +53,11 @@ public interface NodeHost {
 
     /** The real host, with the disk that holds {@code directory}. */
     static NodeHost of(Path directory) {
-        return of(directory, Options.defaults().scrubPeriod());
+        return of(directory, Options.defaults().scrubPeriod(), 0);
     }
 
-    /** The same, with the scrub period of all its stores. */
-    static NodeHost of(Path directory, Duration scrubPeriod) {
+    /** The same, with the scrub period of all its stores, and the size of the cache that its replicas share. */
+    static NodeHost of(Path directory, Duration scrubPeriod, long cacheBytes) {
         return new NodeHost() {
             @Override
             public Stave open(Path store, Options options) {
@@ -66,7 +66,7 @@ public interface NodeHost {
 
             @Override
             public Stave openReplica(Path store, Options options) {
-                return open(store, options);
+                return open(store, options.cacheBytes(cacheBytes).cacheName(directory.toString()));
             }
 
             @Override
