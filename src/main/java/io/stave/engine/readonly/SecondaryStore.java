@@ -357,9 +357,6 @@ public final class SecondaryStore {
     private boolean replace(SecondaryView previous, SecondaryView loaded) {
         SecondaryView next = includeDroppedDeletes(loaded);
         completeFrom = completeFrom(next);
-        next.segments()
-                .list()
-                .forEach(segment -> segment.succeed(previous.segments().get(segment.handle())));
         reads.publish(new ReadPath.View(null, next.keydir(), next.segments(), next.drops()));
         view = next;
 

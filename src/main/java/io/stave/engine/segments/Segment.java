@@ -47,12 +47,12 @@ public final class Segment implements SegmentSource {
     private static final AtomicLong SERIALS = new AtomicLong();
 
     private final long id;
+    private final long serial = SERIALS.incrementAndGet();
     private final String name;
     private final StoreId storeId;
     private final SegmentHint hint;
     private final SequenceIndex sequences = new SequenceIndex();
 
-    private long serial = SERIALS.incrementAndGet();
     private volatile Mapping mapping;
     private volatile State state = State.ACTIVE;
     private volatile long length;
@@ -149,17 +149,9 @@ public final class Segment implements SegmentSource {
         return id;
     }
 
-    /** Identifies its content within this process. The id does not: a store that was rolled back uses it again. */
+    /** Identifies this instance within the process. The id does not: a store that was rolled back uses it again. */
     public long serial() {
         return serial;
-    }
-
-    /** Takes the serial of an earlier instance if that has the same mapping. Called before this one is published. */
-    @SuppressWarnings("ReferenceEquality") // identity is meant
-    public void succeed(@Nullable Segment earlier) {
-        if (earlier != null && earlier.mapping == mapping) {
-            serial = earlier.serial;
-        }
     }
 
     /** The id as stored in the keydir. */
