@@ -91,7 +91,7 @@ final class HitRatioBench {
         try {
             return hitPercent(trace, key -> {
                 long hash = new SplittableRandom(key).nextLong();
-                boolean hit = cache.get(hash, key, RECORD_BYTES) != null;
+                boolean hit = cache.get(hash, key, record, RECORD_BYTES);
                 if (!hit) {
                     cache.add(hash, key, record, host);
                 }

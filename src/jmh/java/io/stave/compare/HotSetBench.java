@@ -42,6 +42,7 @@ final class HotSetBench {
     private final Path directory;
     private final long keys;
     private final int valueBytes;
+    private int children;
 
     private HotSetBench(Arguments arguments, Path directory, long keys, int valueBytes) {
         this.arguments = arguments;
@@ -92,7 +93,7 @@ final class HotSetBench {
                 .run(
                         HotSetSteps.class,
                         HEAP,
-                        HotSetSteps.arguments(peer, directory.resolve(peer.name()), settings, seconds),
+                        HotSetSteps.arguments(peer, directory.resolve(peer.name()), settings, seconds, children++),
                         cgroup);
         if (ended.status() != Status.OK) {
             throw new IOException(peer.name() + " failed: " + ended.reason());

@@ -41,18 +41,23 @@ public final class HotSetSteps {
 
     private final long count;
     private final double seconds;
+
+    /** Selects the hot keys. Those that an earlier process has overwritten are neighbors, and would share pages. */
+    private final int shift;
+
     private final Keys keys = new Keys(false);
     private final Values values;
     private final Results results = new Results();
 
-    private HotSetSteps(Settings settings, double seconds) {
+    private HotSetSteps(Settings settings, double seconds, int shift) {
+        this.shift = shift;
         this.count = settings.keys();
         this.seconds = seconds;
         this.values = new Values(0, settings.valueBytes());
     }
 
     /** {@return its arguments, in the order that {@link #main} reads them} With 0 {@code seconds}, it loads. */
-    public static List<String> arguments(Peer peer, Path directory, Settings settings, double seconds) {
+    public static List<String> arguments(Peer peer, Path directory, Settings settings, double seconds, int shift) {
         return List.of(
                 peer.name(),
                 directory.toString(),
@@ -60,7 +65,8 @@ public final class HotSetSteps {
                 Integer.toString(settings.valueBytes()),
                 Long.toString(settings.memoryBytes()),
                 settings.cache().name(),
-                Double.toString(seconds));
+                Double.toString(seconds),
+                Integer.toString(shift));
     }
 
     /** {@return the settings of a store under a memory limit} */
@@ -76,7 +82,7 @@ public final class HotSetSteps {
                 Integer.parseInt(args[3]),
                 Long.parseLong(args[4]),
                 Settings.Cache.valueOf(args[5]));
-        HotSetSteps steps = new HotSetSteps(settings, Double.parseDouble(args[6]));
+        HotSetSteps steps = new HotSetSteps(settings, Double.parseDouble(args[6]), Integer.parseInt(args[7]));
         try {
             try (Store store = Peers.named(args[0]).open(Files.createDirectories(Path.of(args[1])), settings)) {
                 steps.run(store);
@@ -132,7 +138,7 @@ public final class HotSetSteps {
         byte[] key = new byte[Keys.BYTES];
         return () -> {
             for (int i = 0; i < SOME; i++) {
-                long number = popularity.next(random, count);
+                long number = (popularity.next(random, count) + shift) % count;
                 keys.fill(key, number);
                 if (!values.belongs(store.get(key), number)) {
                     throw Check.wrong(number);
@@ -151,7 +157,7 @@ public final class HotSetSteps {
         return () -> {
             due[0] += PUT_PERIOD_NANOS;
             LockSupport.parkNanos(due[0] - System.nanoTime());
-            long number = Popularity.NINETY.next(random, count);
+            long number = (Popularity.NINETY.next(random, count) + shift) % count;
             keys.fill(key, number);
             values.fill(value, number, due[0]);
             store.put(key, value);

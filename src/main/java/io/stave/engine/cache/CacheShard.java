@@ -66,27 +66,27 @@ final class CacheShard {
 
     // ---- readers
 
-    byte @Nullable [] get(long hash, long label, int length) {
+    boolean get(long hash, long label, byte[] into, int length) {
         for (int attempt = 0; attempt < READ_ATTEMPTS; attempt++) {
             int before = version;
             CacheIndex current = index;
             int at = current == null ? CacheIndex.ABSENT : current.find(hash);
             if (current == null || at == CacheIndex.ABSENT) {
-                return null;
+                return false;
             }
             long slot = current.get(at);
             Chunk chunk = chunkIfValid(slot, length);
-            byte[] record = chunk == null ? null : chunk.read(offset(slot), hash, label, length);
+            boolean found = chunk != null && chunk.read(offset(slot), hash, label, into, length);
             VarHandle.acquireFence(); // keeps the copy before the second read of the version
             if (version == before && before % 2 == 0) {
-                if (record != null) {
+                if (found) {
                     current.touch(at, slot);
                 }
-                return record;
+                return found;
             }
             Thread.onSpinWait();
         }
-        return null;
+        return false;
     }
 
     long prefetch(long hash) {

@@ -4,7 +4,6 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The unit in which the cache uses and reuses memory. It holds either a page of a {@link CacheIndex}, or a sequence of
@@ -66,14 +65,13 @@ final class Chunk {
         return block.getLong(start + offset + Long.BYTES);
     }
 
-    /** Returns the record of an entry if that is the expected one. */
-    byte @Nullable [] read(int offset, long hash, long label, int length) {
+    /** Copies the record of an entry, and returns true, if that is the expected one. */
+    boolean read(int offset, long hash, long label, byte[] into, int length) {
         if (block.getLong(start + offset) != header(hash, length) || label(offset) != label) {
-            return null;
+            return false;
         }
-        byte[] record = new byte[length];
-        block.get(start + offset + ENTRY_HEADER, record);
-        return record;
+        block.get(start + offset + ENTRY_HEADER, into, 0, length);
+        return true;
     }
 
     void write(int offset, long hash, long label, byte[] record) {

@@ -120,9 +120,13 @@ public final class RecordCache {
         memory.free();
     }
 
-    /** Returns a copy of a key's entry if that has this label and length, and counts the access. */
-    public byte @Nullable [] get(long hash, long label, int length) {
-        return length > maxRecord ? null : shard(hash).get(hash, label, length);
+    /**
+     * Copies a key's entry if that has this label and length, and counts the access.
+     *
+     * @return false if it has none. The content of {@code into} is then undefined
+     */
+    public boolean get(long hash, long label, byte[] into, int length) {
+        return length <= maxRecord && shard(hash).get(hash, label, into, length);
     }
 
     /**

@@ -4,13 +4,11 @@ import io.stave.Options;
 import io.stave.Stats;
 import io.stave.engine.cache.RecordCache;
 import io.stave.engine.common.StoreLog;
-import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.io.MappedCopy;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.segments.RecordReader;
 import io.stave.engine.segments.Segment;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +33,12 @@ public final class CachedRecords {
 
     /** Set before the store is returned to the application. */
     private @Nullable RecordCache cache;
+
+    /**
+     * The cache while lookups use it: from a read from the disk until a warm-up has loaded the store. Otherwise they
+     * would pay for a search that saves nothing.
+     */
+    private volatile @Nullable RecordCache searched;
 
     CachedRecords(StoreDirectory directory, Options options, ColdReads cold) {
         this.options = options;
@@ -75,14 +79,19 @@ public final class CachedRecords {
         return (segment.serial() << 31) | offset;
     }
 
-    /** Returns a copy of a record, or null. One that has been damaged in memory is read from its file again. */
-    byte @Nullable [] get(long key, Segment segment, int offset, int length) {
-        byte[] record = cache == null ? null : cache.get(key ^ salt, label(segment, offset), length);
-        if (record == null) {
+    /**
+     * Returns a record for the next call of {@code reader}, or null. One that has been damaged in memory is read from
+     * its file again.
+     */
+    byte @Nullable [] get(long key, Segment segment, int offset, int length, RecordReader reader) {
+        RecordCache current = searched;
+        // The buffer for a long record is allocated, which a miss should not pay for.
+        if (current == null || (RecordHeads.isLong(length) && !contains(key, segment, offset))) {
             return null;
         }
-        ByteBuffer bytes = ByteBuffer.wrap(record).order(ByteOrder.LITTLE_ENDIAN);
-        if (!RecordFormat.verify(bytes, 0, length, RecordFormat.mask(segment.storeId(), segment.id(), offset))) {
+        byte[] record = reader.buffer(length);
+        if (!current.get(key ^ salt, label(segment, offset), record, length)
+                || !reader.hasValidChecksum(segment, offset, length, record)) {
             return null;
         }
         hits.increment();
@@ -91,12 +100,14 @@ public final class CachedRecords {
 
     /** See {@link RecordCache#prefetch}. */
     long prefetch(long key) {
-        return cache == null ? 0 : cache.prefetch(key ^ salt);
+        RecordCache current = searched;
+        return current == null ? 0 : current.prefetch(key ^ salt);
     }
 
     /** Whether {@link #get} would probably succeed. */
     boolean contains(long key, Segment segment, int offset) {
-        return cache != null && cache.contains(key ^ salt, label(segment, offset));
+        RecordCache current = searched;
+        return current != null && current.contains(key ^ salt, label(segment, offset));
     }
 
     /** Counts a read of a record from its file. */
@@ -108,7 +119,15 @@ public final class CachedRecords {
     void add(long key, Segment segment, int offset, byte @Nullable [] record) {
         if (cache != null && record != null) {
             cache.add(key ^ salt, label(segment, offset), record, host);
+            if (searched == null) {
+                searched = cache;
+            }
         }
+    }
+
+    /** Reports that the page cache has the records that were missed. */
+    void warmedUp() {
+        searched = null;
     }
 
     /**

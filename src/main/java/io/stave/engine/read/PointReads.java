@@ -250,7 +250,7 @@ public final class PointReads {
         try {
             for (Segment segment = locate(scratch, key); segment != null; segment = locate(scratch, key)) {
                 Location at = scratch.location;
-                byte[] fetched = fetch(scratch.fingerprint.high, segment, at.offset, at.length);
+                byte[] fetched = fetch(scratch, scratch.fingerprint.high, segment, at.offset, at.length);
                 RecordReader.Loan loan = scratch.reader.lend(segment, at, fetched, key);
                 if (expired(scratch)) {
                     loan.close();
@@ -313,7 +313,7 @@ public final class PointReads {
 
     private ObservedVersion verify(Scratch scratch, long high, Segment segment, KeyBytes key) {
         Location at = scratch.location;
-        scratch.reader.verify(segment, at, fetch(high, segment, at.offset, at.length), key);
+        scratch.reader.verify(segment, at, fetch(scratch, high, segment, at.offset, at.length), key);
         return lastRecord(scratch);
     }
 
@@ -381,7 +381,7 @@ public final class PointReads {
             }
             byte[] fetched = key == null || !cached.isOn()
                     ? fetch(segment, offset, length)
-                    : fetch(fingerprint(KeyBytes.of(key)).high, segment, offset, length);
+                    : fetch(scratch, fingerprint(KeyBytes.of(key)).high, segment, offset, length);
             return scratch.reader.copy(segment, offset, length, fetched);
         } finally {
             epoch.exit(slot);
@@ -454,7 +454,7 @@ public final class PointReads {
         Location at = scratch.location;
         long high = scratch.fingerprint.high;
         if (ahead == null || !ahead.contains(segment.mapping(), at.offset, at.length)) {
-            return scratch.reader.value(segment, at, fetch(high, segment, at.offset, at.length), key);
+            return scratch.reader.value(segment, at, fetch(scratch, high, segment, at.offset, at.length), key);
         }
         byte[] fetched = ahead.record(at.offset, at.length);
         if (fetched != null) {
@@ -465,8 +465,8 @@ public final class PointReads {
     }
 
     /** Like the next method, but tries the cache first. {@code high} is from the key's fingerprint. */
-    private byte @Nullable [] fetch(long high, Segment segment, int offset, int length) {
-        byte[] record = cached.get(high, segment, offset, length);
+    private byte @Nullable [] fetch(Scratch scratch, long high, Segment segment, int offset, int length) {
+        byte[] record = cached.get(high, segment, offset, length, scratch.reader);
         if (record != null) {
             return record;
         }

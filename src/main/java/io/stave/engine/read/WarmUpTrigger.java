@@ -112,6 +112,7 @@ final class WarmUpTrigger {
         }
         if (succeeded && target == WarmUpTarget.RECORDS) {
             path.cold.reset();
+            path.cached().warmedUp();
         }
         sampleAgainAfter(succeeded ? 0 : RETRY_NANOS);
         return true;

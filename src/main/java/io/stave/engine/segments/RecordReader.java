@@ -64,6 +64,38 @@ public final class RecordReader {
     }
 
     /**
+     * Returns an array for a caller that copies a record itself. That of a short record is this reader's own, which
+     * saves a copy and a checksum. So it may be passed as {@code fetched} only if it {@link #hasValidChecksum}, and
+     * only to the next call.
+     */
+    public byte[] buffer(int length) {
+        if (length > MAX_SINGLE_COPY) {
+            return new byte[length];
+        }
+        growHead(length);
+        return head;
+    }
+
+    /** Whether an array starts with the intact record of this location. */
+    public boolean hasValidChecksum(Segment segment, int offset, int length, byte[] record) {
+        ByteBuffer bytes = wrap(record);
+        int mask = RecordFormat.mask(segment.storeId(), segment.id(), offset);
+        return RecordFormat.storedChecksum(bytes, 0) == (RecordFormat.checksum(crc, bytes, 0, length) ^ mask);
+    }
+
+    private ByteBuffer wrap(byte[] record) {
+        return record == head ? headView : ByteBuffer.wrap(record).order(ByteOrder.LITTLE_ENDIAN);
+    }
+
+    private void growHead(int length) {
+        if (length > head.length) {
+            byte[] longer = new byte[Math.max(length, 2 * head.length)];
+            headView = wrap(longer);
+            head = longer;
+        }
+    }
+
+    /**
      * Returns a copy of the value of a record, decompressed if necessary.
      *
      * @throws CorruptionException if the record is corrupt
@@ -86,7 +118,12 @@ public final class RecordReader {
             Segment segment, int offset, int length, byte @Nullable [] fetched, int keyLength, boolean keepValue) {
         try {
             ByteBuffer bytes = source(segment, offset, length, fetched);
-            readHead(segment, bytes, offset, length, keyLength);
+            if (fetched == head) {
+                parseHead(segment, bytes, offset, length, keyLength);
+                return null;
+            }
+            copyHead(bytes, length, keyLength);
+            parseHead(segment, bytes, offset, length, keyLength);
             int inHead = length <= MAX_SINGLE_COPY ? length : headLength;
             crc.reset();
             crc.update(head, RecordFormat.CHECKED_FROM, inHead - RecordFormat.CHECKED_FROM);
@@ -206,7 +243,7 @@ public final class RecordReader {
         LockOrder.checkIo();
         if (fetched != null && length >= RecordFormat.HEADER_LENGTH) {
             start = 0;
-            return ByteBuffer.wrap(fetched);
+            return wrap(fetched);
         }
         ByteBuffer bytes = segment.bytes();
         checkInside(segment, bytes, offset, length);
@@ -214,19 +251,17 @@ public final class RecordReader {
         return bytes;
     }
 
-    /**
-     * Copies the header, expiry and key, or all of a short record. Throws unless the record's lengths match those from
-     * the keydir and the caller.
-     */
-    private void readHead(Segment segment, ByteBuffer bytes, int offset, int length, int keyLength) {
+    /** Copies the header, expiry and key, or all of a short record. */
+    private void copyHead(ByteBuffer bytes, int length, int keyLength) {
         int wanted = length <= MAX_SINGLE_COPY
                 ? length
                 : Math.min(length, RecordFormat.HEADER_LENGTH + RecordFormat.EXPIRY_LENGTH + keyLength);
-        if (wanted > head.length) {
-            head = new byte[Math.max(wanted, 2 * head.length)];
-            headView = ByteBuffer.wrap(head).order(ByteOrder.LITTLE_ENDIAN);
-        }
+        growHead(wanted);
         MappedCopy.copy(bytes, start, head, wanted);
+    }
+
+    /** Throws unless the record's lengths match those from the keydir and the caller. */
+    private void parseHead(Segment segment, ByteBuffer bytes, int offset, int length, int keyLength) {
         int claimedKey = RecordFormat.keyLength(headView, 0);
         long claimed = RecordFormat.claimedLength(headView, 0);
         headLength = RecordFormat.headLength(headView, 0);

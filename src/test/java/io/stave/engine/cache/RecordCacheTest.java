@@ -3,7 +3,6 @@ package io.stave.engine.cache;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -81,13 +80,13 @@ class RecordCacheTest implements RecordCache.Host {
 
     /** Reads as a store does, and returns whether it was a hit. */
     private boolean read(long key, long label, int length) {
-        byte[] found = cache.get(hash(key), label, length);
-        if (found == null) {
+        byte[] found = new byte[length];
+        if (!cache.get(hash(key), label, found, length)) {
             cache.add(hash(key), label, record(label, length), this);
-        } else if (!Arrays.equals(record(label, length), found)) {
-            assertArrayEquals(record(label, length), found);
+            return false;
         }
-        return found != null;
+        assertArrayEquals(record(label, length), found);
+        return true;
     }
 
     private double hitRatio(int reads, int length, LongSupplier keys) {
@@ -115,8 +114,8 @@ class RecordCacheTest implements RecordCache.Host {
         create(MIB);
         assertFalse(read(1, 10, 100));
         assertTrue(read(1, 10, 100));
-        assertNull(cache.get(hash(1), 10, 101));
-        assertNull(cache.get(hash(2), 10, 100));
+        assertFalse(cache.get(hash(1), 10, new byte[101], 101));
+        assertFalse(cache.get(hash(2), 10, new byte[100], 100));
         assertFalse(read(1, 11, 100));
         assertFalse(cache.contains(hash(1), 10));
         assertFalse(read(1, 12, 300));
