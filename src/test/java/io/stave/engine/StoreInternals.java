@@ -15,7 +15,6 @@ import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.CompactKeydir;
 import io.stave.engine.log.PeriodicSync;
 import io.stave.engine.merge.BackgroundMerge;
-import io.stave.engine.read.ReadPath;
 import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.transaction.TransactionContext;
 import java.io.IOException;
@@ -86,10 +85,6 @@ public final class StoreInternals {
     }
 
     /** Makes the check of skipped hints look at the store's clock. */
-    public static ReadPath reads(Stave store) {
-        return components(store).storage.reads;
-    }
-
     public static Scrubber scrubber(Stave store) {
         return components(store).maintenance.scrubber;
     }

@@ -23,7 +23,6 @@ import io.stave.WriteOptions;
 import io.stave.backup.Backups;
 import io.stave.engine.Engine;
 import io.stave.engine.ReadOnlyEngine;
-import io.stave.engine.StoreInternals;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.ReadOnlyDirectory;
 import io.stave.engine.io.RealDirectory;
@@ -184,18 +183,6 @@ class CachedRecordsTest {
         directory.resident(true);
         assertAll(store, "monday");
         assertEquals(new Stats.Cache(0, 1 << 20, 0, 0, 0), store.stats().cache());
-    }
-
-    @Test
-    void cacheIsNotSearchedBetweenAWarmUpAndTheNextDiskRead() {
-        assertAll(store, "monday");
-        directory.resident(true);
-        StoreInternals.reads(store).cached().warmedUp();
-        assertAll(store, "monday");
-        assertEquals(0, store.stats().cache().hits());
-        directory.resident(false);
-        store.get(key(0));
-        assertOnlyHits(store, () -> assertAll(store, "monday"));
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.stave.engine.read;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -106,6 +107,20 @@ class WarmUpTest {
 
     private static byte[] keyIn(int segment) {
         return new byte[] {(byte) (60 * segment - 30)};
+    }
+
+    @Test
+    void recordCacheIsNotSearchedBetweenARoundAndTheNextMiss() throws IOException {
+        open(OPTIONS.cacheBytes(1 << 20), InlineScheduler.INSTANCE);
+        IntStream.range(0, MISSES).forEach(i -> store.get(new byte[] {(byte) i}));
+        assertFalse(pieces.isEmpty());
+        directory.resident(true);
+        store.get(new byte[] {0});
+        assertEquals(0, store.stats().cache().hits());
+        directory.resident(false);
+        miss(2, 1);
+        store.get(new byte[] {0});
+        assertEquals(1, store.stats().cache().hits());
     }
 
     private void miss(int segment, int times) {
