@@ -113,15 +113,19 @@ public final class CachedRecords {
     /** Counts a read of a record from its file. */
     void countDiskRead(Segment segment, int offset, int length) {
         diskReads.count(segment.id(), offset, length);
+        startSearching();
     }
 
     /** Offers a record that was read from its file, unless it is null. It need not have been verified. */
     void add(long key, Segment segment, int offset, byte @Nullable [] record) {
         if (cache != null && record != null) {
             cache.add(key ^ salt, label(segment, offset), record, host);
-            if (searched == null) {
-                searched = cache;
-            }
+        }
+    }
+
+    private void startSearching() {
+        if (searched == null && cache != null) {
+            searched = cache;
         }
     }
 
@@ -139,6 +143,7 @@ public final class CachedRecords {
         if (cache == null || length > RecordCache.MAX_RECORD || mapping.reportsResidency()) {
             return null;
         }
+        startSearching();
         byte[] record = MappedCopy.tryCopy(mapping, offset, length);
         add(key, segment, offset, record);
         return record;

@@ -484,8 +484,8 @@ public final class PointReads {
         if (!cold.isCold(mapping, offset, length)) {
             return null;
         }
-        path.warmUp.missed(mapping);
         cached.countDiskRead(segment, offset, length);
+        path.warmUp.missed(mapping);
         return cold.fetch(mapping, offset, length);
     }
 }
