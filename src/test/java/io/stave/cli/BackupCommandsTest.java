@@ -235,6 +235,29 @@ class BackupCommandsTest {
     }
 
     @Test
+    void restoredStoreThatLosesItsManifestReportsNoLoss() throws IOException {
+        try (Stave open = Stave.open(store, Shop.OPTIONS)) {
+            open.put(new byte[] {-1}, new byte[1]);
+            open.delete(new byte[] {-1});
+            open.merge(); // drops the highest versions
+        }
+        backUp();
+        run(ExitCode.OK, "backup", "restore", "--store", restored, target);
+        content = Shop.write(restored, "tuesday", 0, 5);
+        Files.delete(restored.resolve("MANIFEST"));
+        run(ExitCode.OK, "repair", "--no-loss", "--from", target, restored);
+        assertEquals(content, Shop.content(restored));
+    }
+
+    @Test
+    void restoreWithoutANameWarnsThatTheNewestBackupMayBeARehearsal() {
+        assertFalse(run(ExitCode.OK, "backup", "restore", "--store", restored, target)
+                .contains("rehearsal"));
+        run(ExitCode.OK, "backup", "create", "--store", restored, target);
+        assertMentions(run(ExitCode.OK, "backup", "restore", "--store", root.resolve("second"), target), "rehearsal");
+    }
+
+    @Test
     void listNamesTheBackupsThatAVerificationHasFoundDamaged() throws IOException {
         assertFalse(run(ExitCode.OK, "backup", "list", target).contains("damaged"));
         Path file = largest(target.resolve("files"), "");

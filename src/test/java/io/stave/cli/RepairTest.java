@@ -174,7 +174,7 @@ class RepairTest {
         CommandResult repair = CommandResult.of("repair", store);
         assertEquals(0, repair.code(), repair.err());
         assertTrue(repair.out().contains("no hint lists them"), repair.out());
-        assertTrue(repair.out().contains("0 keys, and unknown keys in 2 segments"), repair.out());
+        assertTrue(repair.out().contains("lost in total an unknown number of keys in 2 segments"), repair.out());
         assertEquals(List.of(20, 150), missing(store));
     }
 

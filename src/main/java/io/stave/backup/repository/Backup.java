@@ -174,7 +174,10 @@ public record Backup(
     static void checkChecksum(String id, String sha256) {
         if (!id.endsWith(sha256.substring(0, CHECKSUM_DIGITS))) {
             throw new BackupException(
-                    Reason.DAMAGED, "the backup " + id + " is damaged: its manifest fails the checksum");
+                    Reason.DAMAGED,
+                    "the backup " + id
+                            + " is damaged: its list of files fails the checksum. Restore another backup by its name, or this one"
+                            + " with 'stave backup restore --salvage'");
         }
     }
 

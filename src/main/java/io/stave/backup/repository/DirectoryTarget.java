@@ -196,7 +196,12 @@ public final class DirectoryTarget implements BackupTarget {
         } else if (e instanceof NoSpaceException
                 || message.contains("No space left")
                 || message.contains("quota exceeded")) {
-            reason = Reason.FULL;
+            return new BackupException(
+                    Reason.FULL,
+                    "the disk of the backups in " + this + " is full (" + message + "). Earlier backups are unharmed."
+                            + " Add space, or move the directory to a larger disk. The space of expired and deleted"
+                            + " backups is freed only after a day, since a running backup may reuse their files",
+                    e);
         } else if (e instanceof NoSuchFileException) {
             reason = Reason.ABSENT;
         } else if (e instanceof NotDirectoryException) {

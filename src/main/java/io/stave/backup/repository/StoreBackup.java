@@ -108,12 +108,18 @@ public final class StoreBackup {
             } catch (IOException e) {
                 throw new BackupException(
                         Reason.NO_CHECKPOINT,
-                        "cannot read the store: " + FileErrors.describe(e) + ". No backup was created",
+                        "cannot read the store: " + FileErrors.describe(e) + ". No backup was created" + remedy(e),
                         e);
             }
         }
         throw new BackupException(
                 Reason.NO_CHECKPOINT, "no backup was created in " + MAX_ATTEMPTS + " attempts: " + lastObstacle);
+    }
+
+    private static String remedy(IOException e) {
+        return FileErrors.describe(e).contains("Too many open files")
+                ? ". Raise 'ulimit -n' to the number of the store's segments plus 1,000"
+                : "";
     }
 
     private @Nullable NewBackup upload(CheckpointView view, Instant time) throws IOException {

@@ -67,6 +67,9 @@ public final class BackupRestoreCommand extends TargetCommand {
         try (Repository repository = open(false)) {
             String id = repository.find(backup);
             Backup found = salvage ? repository.readDespiteDamage(id) : repository.read(id);
+            if (backup == null) {
+                warnOfOtherSeries(repository, id);
+            }
             progress.begin("restoring " + id);
             if (store != null) {
                 restoreStore(repository, id, found, store, progress);
@@ -77,6 +80,15 @@ public final class BackupRestoreCommand extends TargetCommand {
             }
             return exitCode;
         }
+    }
+
+    /** Nothing shows whether a restored copy has replaced its original, or was a rehearsal. */
+    private void warnOfOtherSeries(Repository repository, String id) {
+        repository.list().stream()
+                .filter(other -> !Backup.server(other).equals(Backup.server(id)))
+                .reduce((older, newer) -> newer)
+                .ifPresent(last -> warn("the newest backup is that of a restored copy. If that was only a rehearsal,"
+                        + " restore the last backup from before it instead: " + last));
     }
 
     private void restoreStore(Repository repository, String id, Backup found, Path path, ProgressReporter progress) {

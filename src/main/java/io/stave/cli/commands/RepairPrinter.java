@@ -155,7 +155,8 @@ final class RepairPrinter {
                 .count();
         unlisted += found.manifest() == null ? 0 : found.manifest().missingSegments();
         if (unlisted > 0) {
-            total += ", and unknown keys in " + Units.counted(unlisted, "segment");
+            total = "an unknown number of keys in " + Units.counted(unlisted, "segment")
+                    + (found.lostKeys() == 0 ? "" : ", and " + total + " by name");
         }
         if (!found.unconfirmed().isEmpty()) {
             total += "; " + Units.counted(found.unconfirmed().size(), "key") + " unconfirmed";

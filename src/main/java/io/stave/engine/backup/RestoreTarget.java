@@ -4,6 +4,7 @@ import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.segments.CheckpointMarkers;
+import io.stave.engine.segments.MergedFile;
 import io.stave.engine.segments.StoreFiles;
 import java.io.Closeable;
 import java.io.IOException;
@@ -55,6 +56,8 @@ public final class RestoreTarget implements Closeable {
     public void install(Manifest manifest) throws IOException {
         directory.forceNames();
         ManifestFile.install(directory, manifest);
+        // Otherwise a rebuild would take the sequences that the original's merges have dropped for a lost segment.
+        MergedFile.write(directory, manifest, manifest.segmentIdCeiling());
     }
 
     /** Removes the markers, once there is a MANIFEST. */

@@ -342,7 +342,8 @@ final class ChangeCursor implements Changes.Cursor {
                     0,
                     "a blob of " + blob.length() + " bytes",
                     "no file",
-                    "Only the key of this value is affected. Restore the value from elsewhere and put it again.");
+                    "Only the key of this value is affected. Put the value again,"
+                            + " or take it from your backups with 'stave repair --from'.");
         }
         skipAhead();
         // On a full disk, and up to release 0.8, no tombstone follows.

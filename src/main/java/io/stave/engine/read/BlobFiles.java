@@ -67,7 +67,8 @@ public final class BlobFiles {
                     0,
                     "a blob of " + reference.length() + " bytes",
                     "no file",
-                    "Only the key of this value is affected, and 'stave verify' names it. Restore the value from elsewhere and put it again.");
+                    "Only the key of this value is affected, and 'stave verify' names it. Put the value again,"
+                            + " or take it from your backups with 'stave repair --from'.");
         } catch (IOException e) {
             throw unreadable(reference.file(), e);
         }

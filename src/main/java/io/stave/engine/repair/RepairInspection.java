@@ -183,7 +183,7 @@ final class RepairInspection {
             if (!check(directory, segment)) {
                 withoutBlobs.add(segment);
             }
-            return segment.damaged() ? "it is intact again, but still marked as damaged" : null;
+            return segment.damaged() ? "none is left; the repair removes its mark" : null;
         } catch (CorruptionException e) {
             return describe(e);
         } catch (NoSuchFileException e) {

@@ -350,7 +350,8 @@ public final class RecordReader {
                 offset,
                 expected,
                 actual,
-                "Only this record's key is affected, and 'stave verify' names it. Restore the value from elsewhere and put it again.");
+                "Only this record's key is affected, and 'stave verify' names it. Put the value again,"
+                        + " or take it from your backups with 'stave repair --from'.");
     }
 
     private static StoreIOException unreadable(Segment segment, long offset, int length, InternalError e) {

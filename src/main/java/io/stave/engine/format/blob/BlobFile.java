@@ -137,7 +137,8 @@ public final class BlobFile implements Closeable {
                 offset,
                 expected,
                 actual,
-                "Only the key of this value is affected, and 'stave verify' names it. Restore the value from elsewhere and put it again.");
+                "Only the key of this value is affected, and 'stave verify' names it. Put the value again,"
+                        + " or take it from your backups with 'stave repair --from'.");
     }
 
     @Override
