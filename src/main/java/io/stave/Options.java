@@ -386,7 +386,8 @@ public final class Options {
      */
     public Options cacheBytes(long bytes) {
         if (bytes != 0 && (bytes < MIN_CACHE_BYTES || bytes > MAX_CACHE_BYTES)) {
-            throw outOfRange("cacheBytes, unless it is 0,", bytes, MIN_CACHE_BYTES, MAX_CACHE_BYTES);
+            throw new IllegalArgumentException(
+                    "the size of a cache must be 0, or from 4 KiB to 1 TiB: " + bytes + " bytes");
         }
         return with(builder -> builder.cacheBytes = bytes);
     }
@@ -404,12 +405,12 @@ public final class Options {
      * Makes all stores in this JVM that have this name and the same {@link #cacheBytes(long)} share one cache of that
      * size. It holds the hottest records of any of them, and is freed when the last one is closed.
      *
-     * @param name any text
+     * @param name any text, or null for a cache of the store's own, which is the default
      * @return a copy with this setting
      * @since 0.10
      */
-    public Options cacheName(String name) {
-        return with(builder -> builder.cacheName = Objects.requireNonNull(name, "name"));
+    public Options cacheName(@Nullable String name) {
+        return with(builder -> builder.cacheName = name);
     }
 
     /** {@return the progress callback for opening; default {@link RecoveryProgress#NONE}} */

@@ -248,9 +248,10 @@ public record Stats(
      * @param bytes the off-heap memory that the cache has taken, for all stores that share it
      * @param limit its maximum size, or 0 if the store has no cache
      * @param hits the records that this store has taken from the cache
-     * @param diskReads the records that it has read from a file, because they were probably in neither this cache nor
-     *     the page cache. Counted without a cache too
-     * @param repeatedDiskReads an estimate of those that had already been among the last GiB of such reads
+     * @param diskReads the records that it has read from a file, because they were not in this cache and might not be
+     *     in the page cache. Once a quarter of them are not, all count. Counted without a cache too
+     * @param repeatedDiskReads an estimate of those that had already been among the last GiB of such reads. It is
+     *     sampled in steps of 1,024
      * @since 0.10
      */
     public record Cache(
@@ -263,7 +264,11 @@ public record Stats(
             @Statistic(kind = COUNTER, meter = "cache.hits", unit = "records", help = "Records taken from the cache")
             long hits,
 
-            @Statistic(kind = COUNTER, meter = "disk.reads", unit = "records", help = "Records read from the disk")
+            @Statistic(
+                    kind = COUNTER,
+                    meter = "disk.reads",
+                    unit = "records",
+                    help = "Records read from files while many reads miss the page cache")
             long diskReads,
 
             @Statistic(

@@ -61,12 +61,18 @@ public final class RecordCache {
     @GuardedBy("USERS")
     private int users;
 
-    /** {@code available} returns the bytes that the process may still take. */
-    RecordCache(@Nullable String name, long limit, LongSupplier available) {
+    /**
+     * Plans for no more than the machine has, since each shard keeps a few chunks for itself.
+     *
+     * @param capacity the most memory that the process could ever take
+     * @param available returns what it may take now
+     */
+    RecordCache(@Nullable String name, long limit, long capacity, LongSupplier available) {
         this.name = name;
         this.limit = limit;
-        int chunkBytes = (int) Math.max(MIN_CHUNK, Math.min(Chunk.MAX_BYTES, Long.highestOneBit(limit / FEW_CHUNKS)));
-        long chunks = limit / PAGE * PAGE / chunkBytes;
+        long planned = Math.max(PAGE, Math.min(limit, capacity));
+        int chunkBytes = (int) Math.max(MIN_CHUNK, Math.min(Chunk.MAX_BYTES, Long.highestOneBit(planned / FEW_CHUNKS)));
+        long chunks = planned / PAGE * PAGE / chunkBytes;
         this.maxRecord = Math.min(MAX_RECORD, chunkBytes - Chunk.ENTRY_HEADER);
         this.shards = new CacheShard[(int) ((chunks - 1) / CacheShard.MAX_CHUNKS + 1)];
         int chunksPerShard = (int) (chunks / shards.length);
@@ -80,11 +86,12 @@ public final class RecordCache {
      * @param name null for a cache that is not shared
      */
     public static RecordCache acquire(@Nullable String name, long limit) {
+        long capacity = SpareMemory.SYSTEM.capacity();
         USERS.lock();
         try {
             RecordCache cache = name == null ? null : find(name, limit);
             if (cache == null) {
-                cache = new RecordCache(name, limit, SpareMemory.SYSTEM::available);
+                cache = new RecordCache(name, limit, capacity, SpareMemory.SYSTEM::available);
                 if (name != null) {
                     NAMED.add(cache);
                 }

@@ -75,11 +75,20 @@ public final class SpareMemory implements LongUnaryOperator {
      * if that cannot be determined.
      */
     public long available() {
+        return available(0);
+    }
+
+    private long available(long kept) {
         try {
-            return spare(true, 0);
+            return spare(true, kept);
         } catch (IOException | RuntimeException e) {
             return Long.MAX_VALUE;
         }
+    }
+
+    /** Returns what would be {@link #available} if no memory were in use. */
+    public long capacity() {
+        return available(Long.MIN_VALUE / 2);
     }
 
     private long spare(boolean allFiles, long kept) throws IOException {

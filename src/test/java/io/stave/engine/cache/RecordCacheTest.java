@@ -40,6 +40,7 @@ class RecordCacheTest implements RecordCache.Host {
     private final SplittableRandom random = new SplittableRandom(1);
     private final List<Long> reports = new ArrayList<>();
     private Runnable beforeAllocation = () -> {};
+    private long capacity = Long.MAX_VALUE;
     private long available = Long.MAX_VALUE;
     private long allocated;
     private RecordCache cache;
@@ -57,7 +58,7 @@ class RecordCacheTest implements RecordCache.Host {
     }
 
     private void create(long limit) {
-        cache = new RecordCache(null, limit, () -> available - allocated);
+        cache = new RecordCache(null, limit, capacity, () -> available - allocated);
     }
 
     @AfterEach
@@ -218,6 +219,15 @@ class RecordCacheTest implements RecordCache.Host {
         beforeAllocation = () -> {};
         hitRatio(5000, 30_000, random::nextLong);
         assertEquals(4 * MIB, allocated);
+    }
+
+    @Test
+    void limitFarAboveTheMemoryOfTheMachineCostsNoHits() {
+        capacity = 2 * MIB;
+        available = MIB;
+        create(1L << 40);
+        heatUp(0);
+        assertCached(0.95, 0);
     }
 
     @Test

@@ -60,6 +60,7 @@ class SpareMemoryTest {
         limit("pod/app", "1000", "max", 1000);
         write("sys/fs/cgroup/pod/app/memory.stat", "inactive_file 200\nactive_file 300\nfile_dirty 50");
         assertEquals(400, new SpareMemory(root).available());
+        assertEquals(900, new SpareMemory(root).capacity());
         Files.delete(root.resolve("proc/meminfo"));
         assertEquals(Long.MAX_VALUE, new SpareMemory(root).available(), "unknown, as outside Linux");
     }
