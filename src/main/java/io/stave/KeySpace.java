@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.time.Instant;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -451,6 +452,19 @@ public final class KeySpace implements KeySpaceReader {
     @Override
     public <K, V> TypedStave<K, V> typed(Codec<K> keys, Codec<V> values) {
         return new TypedStave<>(store, this, keys, values);
+    }
+
+    /**
+     * Returns the keys of this space as a thread-safe, write-through set. An element is stored as a key with an empty
+     * value. Otherwise it behaves like the keys of {@link TypedStave#asNavigableMap()}.
+     *
+     * @param elements the key codec, whose encoding defines both order and equality
+     * @param <E> the element type
+     * @return a new view
+     * @since 0.10
+     */
+    public <E> NavigableSet<E> asSet(Codec<E> elements) {
+        return typed(elements, Codec.BYTES).asSet();
     }
 
     @Override

@@ -118,6 +118,33 @@ public interface Stave extends StaveReader {
         return Engine.open(directory, options);
     }
 
+    /**
+     * Calls {@link #openTemporary(Path, Options)} with {@code java.io.tmpdir} and {@link Durability#OS}. On many
+     * systems that directory is in memory, so choose another for data that must not be.
+     *
+     * @since 0.10
+     */
+    static Stave openTemporary() {
+        return openTemporary(
+                Path.of(System.getProperty("java.io.tmpdir")),
+                Options.defaults().durability(Durability.OS));
+    }
+
+    /**
+     * Creates an empty store in a new directory that only this user can read, and that {@link #close} deletes. It also
+     * deletes the temporary stores that this user's ended processes have left in {@code parent}, and nothing else.
+     *
+     * @param parent an existing directory on a local file system, which may hold other files
+     * @param options the settings, except for {@link Options#createIfMissing()}. {@link Durability#OS} suits best
+     * @return the store, which the caller must close
+     * @throws StoreIOException if the directory cannot be created
+     * @throws StoreFullException if there is no space for a new store
+     * @since 0.10
+     */
+    static Stave openTemporary(Path parent, Options options) {
+        return Engine.openTemporary(parent, options);
+    }
+
     /** Calls {@link #openReadOnly(Path, Options)} with {@link Options#defaults()}. */
     static ReadOnlyStave openReadOnly(Path directory) {
         return openReadOnly(directory, Options.defaults());
@@ -129,8 +156,8 @@ public interface Stave extends StaveReader {
      * for writing.
      *
      * @param directory the store's directory, on a local file system
-     * @param options only {@link Options#clock()}, {@link Options#listener()} and {@link Options#recoveryProgress()}
-     *     apply; a store is never created
+     * @param options only those that concern reads apply, such as {@link Options#clock()}, {@link Options#listener()}
+     *     and {@link Options#cacheBytes()}; a store is never created
      * @return the store, which the caller must close
      * @throws CorruptionException if a file known to be durable is corrupt or missing
      * @throws FormatVersionException if a newer release of Stave wrote the store

@@ -1,5 +1,6 @@
 package io.stave;
 
+import io.stave.internal.Bounds;
 import java.util.AbstractMap;
 import java.util.Arrays;
 import java.util.Collection;
@@ -17,19 +18,23 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** The {@link ConcurrentMap} view returned by {@link TypedStave#asMap()}. */
-final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K, V> {
+/** The {@link ConcurrentMap} view returned by {@link TypedStave#asMap()}, or one of a range of its keys. */
+class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K, V> {
 
     /** Limits {@code toString}, because debuggers call it and a store may be larger than memory. */
     private static final int MAX_ENTRIES_SHOWN = 1000;
 
-    private final Stave store;
-    private final KeySpace space;
-    private final Codec<K> keys;
-    private final Codec<V> values;
+    final Stave store;
+    final KeySpace space;
+    final Codec<K> keys;
+    final Codec<V> values;
 
-    TypedMap(Stave store, KeySpace space, Codec<K> keys, Codec<V> values) {
-        this.store = store;
+    /** Within the key space. Other keys are absent, and cannot be written. */
+    final Bounds bounds;
+
+    TypedMap(KeySpace space, Codec<K> keys, Codec<V> values, Bounds bounds) {
+        this.store = space.store();
+        this.bounds = bounds;
         this.space = space;
         this.keys = keys;
         this.values = values;
@@ -39,36 +44,39 @@ final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K,
 
     @Override
     public @Nullable V get(Object key) {
-        return decode(store.get(stored(key)));
+        byte[] stored = storedIfInRange(key);
+        return stored == null ? null : decode(store.get(stored));
     }
 
     @Override
     public boolean containsKey(Object key) {
-        return store.contains(stored(key));
+        byte[] stored = storedIfInRange(key);
+        return stored != null && store.contains(stored);
     }
 
     @Override
     public @Nullable V put(K key, V value) {
         byte[] next = values.encode(value);
-        return exchange(key, any -> next);
+        return exchange(stored(key), any -> next);
     }
 
     @Override
     public @Nullable V remove(Object key) {
-        return exchange(key, any -> null);
+        byte[] stored = storedIfInRange(key);
+        return stored == null ? null : exchange(stored, any -> null);
     }
 
     @Override
     public @Nullable V replace(K key, V value) {
         byte[] next = values.encode(value);
-        return exchange(key, now -> now == null ? null : next);
+        return exchange(stored(key), now -> now == null ? null : next);
     }
 
     /** Updates a key and returns its previous value. */
-    private @Nullable V exchange(Object key, UnaryOperator<byte @Nullable []> update) {
+    private @Nullable V exchange(byte[] stored, UnaryOperator<byte @Nullable []> update) {
         AtomicReference<V> before = new AtomicReference<>();
         byte[] unused = store.update(
-                stored(key),
+                stored,
                 now -> {
                     before.set(decode(now)); // first, so that nothing is written if decoding fails
                     return update.apply(now);
@@ -92,20 +100,21 @@ final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K,
 
     @Override
     public boolean remove(Object key, Object value) {
-        return exchangeIf(key, value, null);
+        byte[] stored = storedIfInRange(key);
+        return stored != null && exchangeIf(stored, value, null);
     }
 
     @Override
     public boolean replace(K key, V oldValue, V newValue) {
         Objects.requireNonNull(oldValue);
-        return exchangeIf(key, oldValue, values.encode(newValue));
+        return exchangeIf(stored(key), oldValue, values.encode(newValue));
     }
 
     /** Replaces or removes a value if it equals the expected one, and returns whether it did. */
-    private boolean exchangeIf(Object key, Object expected, byte @Nullable [] next) {
-        byte[] stored = stored(key);
+    private boolean exchangeIf(byte[] stored, Object expected, byte @Nullable [] next) {
+        Predicate<byte[]> isExpected = matching(expected);
         for (io.stave.Entry now = store.getEntry(stored); now != null; now = store.getEntry(stored)) {
-            if (!Objects.deepEquals(expected, values.decode(now.value()))) {
+            if (!isExpected.test(now.value())) {
                 return false;
             }
             long version = next == null
@@ -116,6 +125,21 @@ final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K,
             }
         }
         return false;
+    }
+
+    /** Accepts the same encoding too, since a class without {@code equals} would never match its decoded copy. */
+    private Predicate<byte[]> matching(@Nullable Object value) {
+        byte[] encoded = encodedIfValue(value);
+        return stored -> Arrays.equals(encoded, stored) || Objects.deepEquals(value, values.decode(stored));
+    }
+
+    @SuppressWarnings("unchecked")
+    private byte @Nullable [] encodedIfValue(@Nullable Object value) {
+        try {
+            return value == null ? null : values.encode((V) value);
+        } catch (RuntimeException e) {
+            return null; // a query may pass any object
+        }
     }
 
     @Override
@@ -145,17 +169,30 @@ final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K,
 
     /** The codec rejects a key of another type with a ClassCastException. */
     @SuppressWarnings("unchecked")
-    private byte[] stored(Object key) {
-        return space.key(keys.encode((K) key));
+    private byte @Nullable [] storedIfInRange(Object key) {
+        byte[] encoded = keys.encode((K) key);
+        return bounds.contains(encoded) ? space.key(encoded) : null;
+    }
+
+    byte[] stored(Object key) {
+        byte[] stored = storedIfInRange(key);
+        if (stored == null) {
+            throw outOfRange();
+        }
+        return stored;
+    }
+
+    static IllegalArgumentException outOfRange() {
+        return new IllegalArgumentException("the key is outside the range of this view");
     }
 
     /**
-     * Like {@link #stored}, but returns null for an invalid key, since the argument of a bulk method may contain
-     * anything.
+     * Like {@link #storedIfInRange}, but also returns null for an invalid key, since the argument of a bulk method may
+     * contain anything.
      */
     private byte @Nullable [] storedIfKey(@Nullable Object key) {
         try {
-            byte[] stored = key == null ? null : stored(key);
+            byte[] stored = key == null ? null : storedIfInRange(key);
             return stored == null || stored.length == 0 || stored.length > Stave.MAX_KEY_LENGTH ? null : stored;
         } catch (ClassCastException | IllegalArgumentException e) {
             return null;
@@ -170,7 +207,11 @@ final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K,
 
     @Override
     public int size() {
-        return (int) Math.min(space.size(), Integer.MAX_VALUE);
+        return (int) Math.min(isWhole() ? space.size() : all().count(), Integer.MAX_VALUE);
+    }
+
+    private boolean isWhole() {
+        return bounds.from().length == 0 && bounds.to() == null;
     }
 
     @Override
@@ -180,7 +221,7 @@ final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K,
 
     @Override
     public void clear() {
-        long unused = space.deletePrefix(new byte[0]);
+        long unused = space.deleteRange(bounds.from(), bounds.to());
     }
 
     @Override
@@ -210,7 +251,9 @@ final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K,
 
     @Override
     public boolean containsValue(@Nullable Object value) {
-        return value != null && values().stream().anyMatch(each -> Objects.deepEquals(value, each));
+        try (Range.Cursor<io.stave.Entry> entries = all().entries()) {
+            return value != null && entries.stream().map(io.stave.Entry::value).anyMatch(matching(value));
+        }
     }
 
     @Override
@@ -229,7 +272,12 @@ final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K,
     }
 
     private Range all() {
-        return space.range(null, null);
+        return range(bounds);
+    }
+
+    Range range(Bounds within) {
+        Range ascending = space.range(within.from(), within.to());
+        return within.descending() ? ascending.descending() : ascending;
     }
 
     /** Removes up to {@code limit} entries that match, but never a value other than the one that was tested. */
@@ -294,7 +342,8 @@ final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K,
 
         @Override
         public boolean remove(Object key) {
-            return store.delete(stored(key)) != Stave.NO_VERSION;
+            byte[] stored = storedIfInRange(key);
+            return stored != null && store.delete(stored) != Stave.NO_VERSION;
         }
 
         @Override
@@ -347,7 +396,7 @@ final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K,
             }
             byte[] stored = storedIfKey(entry.getKey());
             io.stave.Entry found = stored == null ? null : store.getEntry(stored);
-            return found != null && Objects.deepEquals(entry.getValue(), values.decode(found.value())) ? found : null;
+            return found != null && matching(entry.getValue()).test(found.value()) ? found : null;
         }
 
         @Override
@@ -397,7 +446,8 @@ final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K,
 
         @Override
         public boolean remove(Object value) {
-            return removeMatching(entry -> Objects.deepEquals(value, values.decode(entry.value())), 1);
+            Predicate<byte[]> isValue = matching(value);
+            return removeMatching(entry -> isValue.test(entry.value()), 1);
         }
 
         @Override

@@ -1,8 +1,11 @@
 package io.stave;
 
+import io.stave.internal.Bounds;
 import java.time.Instant;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -39,7 +42,7 @@ public final class TypedStave<K, V> implements TypedReader<K, V> {
         this.reader = new DecodingReader<>(space, keys, values);
         this.keys = reader.keys();
         this.values = reader.values();
-        this.map = new TypedMap<>(store, space, this.keys, this.values);
+        this.map = new TypedMap<>(space, this.keys, this.values, Bounds.between(null, null));
         this.counters = values == Codec.LONG; // a record's equals would load 79 classes
     }
 
@@ -505,7 +508,8 @@ public final class TypedStave<K, V> implements TypedReader<K, V> {
      *
      * <p>All single-key methods of {@link ConcurrentMap} are atomic. {@code compute}, {@code computeIfPresent} and
      * {@code merge} preserve a value's expiry, like {@link Stave#update(byte[], java.util.function.UnaryOperator)}; the
-     * other methods clear it. Remapping functions may be called more than once.
+     * other methods clear it. Remapping functions may be called more than once. A value that is passed to a method
+     * matches a stored one if they are equal or have the same encoding, so its class needs no {@code equals}.
      *
      * <p>Bulk methods are atomic per key, not as a whole, and share one fsync at the end. On the value and entry views,
      * {@code removeIf}, {@code removeAll} and {@code retainAll} never remove a value other than the one they tested.
@@ -520,6 +524,23 @@ public final class TypedStave<K, V> implements TypedReader<K, V> {
      */
     public ConcurrentMap<K, V> asMap() {
         return map;
+    }
+
+    /**
+     * Returns a view like {@link #asMap()}, which can also navigate and has submaps. Its order and its comparator are
+     * those of the {@linkplain TypedRange encoded keys}. Concurrent polls never return the same entry. The size of a
+     * submap takes a scan of its keys.
+     *
+     * @return a new view
+     * @since 0.10
+     */
+    public ConcurrentNavigableMap<K, V> asNavigableMap() {
+        return new TypedNavigableMap<>(space, keys, values, Bounds.between(null, null), null);
+    }
+
+    /** Returns the keys, as a set that adds each with an empty value. */
+    NavigableSet<K> asSet() {
+        return new TypedNavigableMap<>(space, keys, values, Bounds.between(null, null), new byte[0]).keySet();
     }
 
     KeySpace space() {

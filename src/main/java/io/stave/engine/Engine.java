@@ -82,6 +82,8 @@ public final class Engine extends AbstractStoreReader
     private final SpaceRetries spaceRetries;
     private final TransactionContext transactions;
 
+    private volatile @Nullable TemporaryStore temporary;
+
     private Engine(StoreComponents components) {
         super(
                 components.storage.reads,
@@ -111,6 +113,25 @@ public final class Engine extends AbstractStoreReader
                 storage.options.batchBytes(),
                 components.purger,
                 new TurnQueue(storage.settings.clock(), storage.counters.transactions));
+    }
+
+    /** Implements {@link Stave#openTemporary(Path, Options)}. */
+    @SuppressWarnings("try") // the resources are only closed
+    public static Stave openTemporary(Path parent, Options options) {
+        StackGuard.ensureRoom();
+        TemporaryStore temporary = TemporaryStore.create(parent);
+        Engine store = null;
+        try {
+            store = (Engine) open(temporary.path(), options.createIfMissing(true));
+            store.temporary = temporary;
+            temporary.mark();
+            return store;
+        } catch (RuntimeException | Error e) {
+            try (temporary;
+                    Engine opened = store) {
+                throw e;
+            }
+        }
     }
 
     /** Implements {@link Stave#open(Path, Options)}. */
@@ -517,6 +538,10 @@ public final class Engine extends AbstractStoreReader
         } finally {
             transactions.turns().close();
             closeRanges();
+            TemporaryStore files = temporary;
+            if (files != null) {
+                files.close();
+            }
         }
     }
 

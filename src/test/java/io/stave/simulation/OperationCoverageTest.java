@@ -52,7 +52,7 @@ class OperationCoverageTest {
     /** The reason for each group of exempt operations, which are named by the type that declares them. */
     private static final Map<String, String> EXEMPT = Map.of(
             "takes a path; the simulation calls the same code with a simulated directory",
-            "Stave.open Stave.checkpoint Stave.checkpointAsync Stave.restore",
+            "Stave.open Stave.openTemporary Stave.checkpoint Stave.checkpointAsync Stave.restore",
             "only encodes keys or values for an operation that the simulation calls",
             "Stave.space Stave.typed Stave.increment ReadView.space ReadView.spaces KeySpaceReader.typed Batch.drop"
                     + " Transaction.on Transaction.increment",
