@@ -130,7 +130,7 @@ class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K, V> {
     /** Accepts the same encoding too, since a class without {@code equals} would never match its decoded copy. */
     private Predicate<byte[]> matching(@Nullable Object value) {
         byte[] encoded = encodedIfValue(value);
-        return stored -> Arrays.equals(encoded, stored) || Objects.deepEquals(value, values.decode(stored));
+        return stored -> Objects.deepEquals(value, values.decode(stored)) || Arrays.equals(encoded, stored);
     }
 
     @SuppressWarnings("unchecked")

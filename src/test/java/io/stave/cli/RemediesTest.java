@@ -87,7 +87,7 @@ class RemediesTest {
         sample.damage(suffix, text);
         try (Stave store = sample.open()) {
             CorruptionException damage = assertThrows(CorruptionException.class, () -> store.get(bytes(key)));
-            assertContains("put it again", damage.getMessage());
+            assertContains("Put the value again", damage.getMessage());
             assertArrayEquals(bytes(key), damage.key());
             sample.put(store, key, "again");
             assertArrayEquals(bytes("again"), store.get(bytes(key)));

@@ -252,6 +252,8 @@ final class FirstCalls {
                 .join());
         run();
         add("restore", () -> Stave.restore(directory.resolve("linked"), directory.resolve("restored")));
+        Options defaults = Options.defaults();
+        add("openTemporary", () -> Stave.openTemporary(directory, defaults).close());
         run();
     }
 
