@@ -467,6 +467,22 @@ public final class KeySpace implements KeySpaceReader {
         return typed(elements, Codec.BYTES).asSet();
     }
 
+    /**
+     * Returns this space as a queue. The first call after the store is opened looks up the first and last key, and the
+     * store then keeps about 1 KB of heap for the queue until it is closed.
+     *
+     * @param elements the element codec
+     * @param <E> the element type
+     * @return a new view of the queue
+     * @throws IllegalArgumentException if the space holds other data
+     * @throws UnsupportedOperationException if the store is an application's implementation that does not delegate
+     *     {@link Stave#space}
+     * @since 0.10
+     */
+    public <E> DurableQueue<E> queue(Codec<E> elements) {
+        return new DurableQueue<>(this, elements);
+    }
+
     @Override
     public String toString() {
         return "KeySpace[" + name + "]";

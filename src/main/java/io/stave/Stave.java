@@ -637,8 +637,15 @@ public interface Stave extends StaveReader {
      * @since 0.4
      */
     default <R extends @Nullable Object> R transaction(Function<Transaction, R> function, WriteOptions options) {
-        Objects.requireNonNull(function, "function");
-        return Engine.transaction(this, options, attempt -> function.apply(new Transaction(this, attempt)));
+        var attempts = new TransactionFunction<>(this, Objects.requireNonNull(function, "function"));
+        boolean committed = false;
+        try {
+            R result = Engine.transaction(this, options, attempts);
+            committed = true;
+            return result;
+        } finally {
+            attempts.end(committed);
+        }
     }
 
     /**

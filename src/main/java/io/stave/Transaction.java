@@ -97,6 +97,7 @@ public sealed class Transaction implements ReadView permits TransactionHandle {
     private final Stave store;
     private final ReadView reads;
     private final Attempt<ReadView, WriteOptions> attempt;
+    private @Nullable QueueWrites queueWrites;
 
     Transaction(Stave store, Attempt<ReadView, WriteOptions> attempt) {
         this.store = store;
@@ -412,6 +413,22 @@ public sealed class Transaction implements ReadView permits TransactionHandle {
 
     long deleteRange(byte @Nullable [] from, byte @Nullable [] to) {
         return attempt.deleteRange(from, to);
+    }
+
+    /** Returns where a queue in this space buffers its writes. */
+    QueueWrites queueWrites(KeySpace space) {
+        own(space);
+        attempt.ensureUsable();
+        QueueWrites writes = queueWrites == null ? new QueueWrites() : queueWrites;
+        queueWrites = writes;
+        return writes;
+    }
+
+    @Nullable
+    QueueWrites takeQueueWrites() {
+        QueueWrites writes = queueWrites;
+        queueWrites = null;
+        return writes;
     }
 
     private <K> byte[] storeKey(TypedStave<K, ?> typed, K key) {

@@ -57,7 +57,7 @@ public final class TransactionHandle extends Transaction implements AutoCloseabl
      * @return the version of the last write, or {@link Stave#NO_VERSION} if there was none
      */
     public long commit() {
-        return handle.commit(WriteOptions.defaults());
+        return commit(WriteOptions.defaults());
     }
 
     /**
@@ -70,15 +70,35 @@ public final class TransactionHandle extends Transaction implements AutoCloseabl
      * @throws TransactionConflictException if another write conflicts; nothing was written
      * @throws SnapshotOverflowException if too much was overwritten while it was open; nothing was written
      * @throws IllegalArgumentException if a read or write has exceeded the size limit; nothing was written
+     * @throws LeaseLostException if it completes a lease that has ended; nothing was written
      * @throws IllegalStateException if the transaction has already ended
      */
     public long commit(Durability durability) {
-        return handle.commit(WriteOptions.defaults().durability(Objects.requireNonNull(durability, "durability")));
+        return commit(WriteOptions.defaults().durability(Objects.requireNonNull(durability, "durability")));
+    }
+
+    private long commit(WriteOptions options) {
+        QueueWrites queueWrites = takeQueueWrites();
+        if (queueWrites == null) {
+            return handle.commit(options);
+        }
+        boolean committed = false;
+        try {
+            queueWrites.prepare(this);
+            long version = handle.commit(options);
+            committed = true;
+            return version;
+        } finally {
+            queueWrites.end(committed);
+            handle.rollback(); // if the commit was not reached
+        }
     }
 
     /** Discards the writes and ends the transaction. Does nothing once a commit has begun, or if it has ended. */
     public void rollback() {
         handle.rollback();
+        // After the rollback, so that a concurrent commit has either all its writes or fails.
+        QueueWrites unused = takeQueueWrites();
     }
 
     /** {@return whether neither a commit nor a rollback has been called} */

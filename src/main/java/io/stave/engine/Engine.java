@@ -54,6 +54,7 @@ import io.stave.engine.write.PutExpiry;
 import io.stave.engine.write.Write;
 import io.stave.engine.write.Write.Condition;
 import io.stave.engine.write.WriteRequest;
+import io.stave.internal.Attachments;
 import io.stave.internal.Attempt;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -72,7 +73,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The implementation of {@link Stave}. It validates arguments and delegates to the {@link StoreComponents}. */
 public final class Engine extends AbstractStoreReader
-        implements Stave, SelectiveCheckpoints, CheckpointView.OpenStore, TransactionContext.Source {
+        implements Stave, SelectiveCheckpoints, CheckpointView.OpenStore, TransactionContext.Source, Attachments.Owner {
 
     final StoreComponents components;
     private final Storage storage;
@@ -81,6 +82,7 @@ public final class Engine extends AbstractStoreReader
     private final PutExpiry expiries;
     private final SpaceRetries spaceRetries;
     private final TransactionContext transactions;
+    private final Attachments attachments = new Attachments();
 
     private volatile @Nullable TemporaryStore temporary;
 
@@ -235,6 +237,12 @@ public final class Engine extends AbstractStoreReader
     @Override
     public TransactionContext transactions() {
         return transactions;
+    }
+
+    @Override
+    public Attachments attachments() {
+        ensureOpen();
+        return attachments;
     }
 
     @Override
@@ -542,6 +550,7 @@ public final class Engine extends AbstractStoreReader
             if (files != null) {
                 files.close();
             }
+            attachments.close();
         }
     }
 

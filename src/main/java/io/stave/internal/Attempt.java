@@ -23,6 +23,9 @@ public interface Attempt<V, O> {
     /** Buffers a drop, which reads nothing. */
     void dropRange(byte @Nullable [] from, byte @Nullable [] to);
 
+    /** Throws if the attempt has ended, or belongs to another thread. */
+    void ensureUsable();
+
     /** Whether the store's clock has reached this expiry. */
     boolean hasPassed(Instant expiry);
 

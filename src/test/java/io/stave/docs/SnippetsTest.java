@@ -184,6 +184,8 @@ class SnippetsTest {
                 "paid: true, bob has 30",
                 "seats sold: 3",
                 "block of 1",
+                "sending: welcome ada",
+                "invoice for order 17",
                 "the cart has [tea, milk]",
                 "[Order[id=1, customer=ann, item=tea]]",
                 "Price[cents=200, currency=EUR]",

@@ -19,24 +19,6 @@ import org.junit.jupiter.api.io.TempDir;
 class TutorialTest {
 
     /** Runs the tutorial's program, and then checks the leases on another store. */
-    private static final String PROGRAM = """
-            class Launcher {
-                public static void main(String[] args) {
-                    JobQueue.main(args);
-                    try (Stave store = Stave.open(Path.of(args[0] + "-leases"))) {
-                        JobQueue queue = new JobQueue(store);
-                        queue.add("mail", "job", Instant.EPOCH);
-                        JobQueue.Lease expired = queue.lease("mail", Duration.ofHours(-1));
-                        JobQueue.Lease valid = queue.lease("mail", Duration.ofHours(1));
-                        assertNull(queue.lease("mail", Duration.ofHours(1)));
-                        assertFalse(queue.complete(expired));
-                        assertTrue(queue.complete(valid));
-                        assertFalse(queue.complete(valid));
-                    }
-                }
-            }
-            """;
-
     private static final String CRASH_TEST = """
             class Launcher {
                 public static void main(String[] args) throws Exception {
@@ -71,7 +53,7 @@ class TutorialTest {
         List<String> program = consoles.get(0).lines();
         assertEquals(
                 program.subList(1, program.size()),
-                ExampleCode.run(directory, "Launcher", source(PROGRAM), store)
+                ExampleCode.run(directory, "JobQueue", queue, store)
                         .lines()
                         .toList());
 
@@ -100,6 +82,6 @@ class TutorialTest {
     void crashTestPasses() throws Exception {
         String fewFaults = source(CRASH_TEST).replace(".verify(", ".only(\"after write,batch: last record\").verify(");
         String printed = ExampleCode.run(directory, "Launcher", fewFaults, directory);
-        assertTrue(printed.contains("PASSED: 6 of 6 rules fired"), printed);
+        assertTrue(printed.contains("PASSED: 5 of 5 rules fired"), printed);
     }
 }

@@ -9,6 +9,7 @@ import io.stave.CheckpointOptions;
 import io.stave.Codec;
 import io.stave.CorruptionException;
 import io.stave.Durability;
+import io.stave.DurableQueue;
 import io.stave.Entry;
 import io.stave.Isolation;
 import io.stave.Options;
@@ -226,6 +227,10 @@ final class FirstCalls {
         add("typed put", () -> table().put("key", 1L));
         add("typed size", () -> table().size());
         add("map", () -> table().asMap().putIfAbsent("other", 2L));
+        add("queue", () -> queue().add(1L));
+        add("add in a transaction", () -> store.runInTransaction(tx -> queue().add(tx, 2L)));
+        add("poll", () -> queue().poll());
+        add("lease", () -> queue().lease(day, Duration.ZERO));
         add("clear", () -> store.space("s").deleteRange(null, null));
         add("openWriter", () -> store.openWriter(key).close());
         add("beginUpload", () -> store.beginUpload(key).abort());
@@ -234,6 +239,10 @@ final class FirstCalls {
 
     private TypedStave<String, Long> table() {
         return store.space("t").typed(Codec.STRING, Codec.LONG);
+    }
+
+    private DurableQueue<Long> queue() {
+        return store.space("q").queue(Codec.LONG);
     }
 
     private void maintenance() throws Exception {

@@ -371,7 +371,8 @@ final class TransactionAttempt implements Attempt<ReadView, WriteOptions>, ReadV
         return writes;
     }
 
-    void ensureUsable() {
+    @Override
+    public void ensureUsable() {
         if (owner != null && !owner.equals(Thread.currentThread())) {
             throw new IllegalStateException("a transaction may be used only by the thread that runs its function");
         }
