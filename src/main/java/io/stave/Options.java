@@ -29,6 +29,7 @@ public final class Options {
     private static final long MIN_SNAPSHOT_BYTES = 64 * KIB;
     private static final long MIN_CACHE_BYTES = 4 * KIB;
     private static final long MAX_CACHE_BYTES = 1024 * 1024 * MIB;
+    private static final long MIN_DISK_BYTES = 4 * MIB;
     private static final int MIN_CHUNK = 512;
     private static final int MAX_CHUNK = (int) (64 * MIB);
 
@@ -43,6 +44,7 @@ public final class Options {
     private final long batchBytes;
     private final boolean createIfMissing;
     private final boolean warmUp;
+    private final long maxDiskBytes;
     private final long cacheBytes;
     private final @Nullable String cacheName;
     private final RecoveryProgress recoveryProgress;
@@ -66,6 +68,7 @@ public final class Options {
         batchBytes = builder.batchBytes;
         createIfMissing = builder.createIfMissing;
         warmUp = builder.warmUp;
+        maxDiskBytes = builder.maxDiskBytes;
         cacheBytes = builder.cacheBytes;
         cacheName = builder.cacheName;
         recoveryProgress = builder.recoveryProgress;
@@ -91,6 +94,7 @@ public final class Options {
         long batchBytes = Constants.MAX_BATCH_BYTES;
         boolean createIfMissing = true;
         boolean warmUp = true;
+        long maxDiskBytes;
         long cacheBytes;
 
         @Nullable
@@ -125,6 +129,7 @@ public final class Options {
             batchBytes = from.batchBytes;
             createIfMissing = from.createIfMissing;
             warmUp = from.warmUp;
+            maxDiskBytes = from.maxDiskBytes;
             cacheBytes = from.cacheBytes;
             cacheName = from.cacheName;
             recoveryProgress = from.recoveryProgress;
@@ -357,6 +362,37 @@ public final class Options {
      */
     public Options warmUp(boolean warmUp) {
         return with(builder -> builder.warmUp = warmUp);
+    }
+
+    /**
+     * {@return the maximum size of the store's directory; default 0, for no limit}
+     *
+     * @since 0.10
+     */
+    public long maxDiskBytes() {
+        return maxDiskBytes;
+    }
+
+    /**
+     * Keeps the store's files below a total length at all times, merges included. The store behaves as on a disk of that
+     * size: puts throw {@link StoreFullException} while some space is still left, and deletes and merges use the rest.
+     *
+     * <p>A store that is already too large opens, and refuses puts until it has shrunk. Until then its deletes and merges
+     * may add to its size for a while.
+     *
+     * <p>The limit is not stored, so commands and other programs that open the store without it can exceed it.
+     *
+     * @param bytes at least 4 MiB, or 0 for no limit, which is the default
+     * @return a copy with this setting
+     * @throws IllegalArgumentException if out of range
+     * @since 0.10
+     */
+    public Options maxDiskBytes(long bytes) {
+        if (bytes != 0 && bytes < MIN_DISK_BYTES) {
+            throw new IllegalArgumentException(
+                    "maxDiskBytes must be 0, or at least " + MIN_DISK_BYTES + " (4 MiB): " + bytes);
+        }
+        return with(builder -> builder.maxDiskBytes = bytes);
     }
 
     /**
@@ -642,6 +678,7 @@ public final class Options {
                 && asyncBytes == that.asyncBytes
                 && createIfMissing == that.createIfMissing
                 && warmUp == that.warmUp
+                && maxDiskBytes == that.maxDiskBytes
                 && cacheBytes == that.cacheBytes
                 && Objects.equals(cacheName, that.cacheName)
                 && recoveryProgress.equals(that.recoveryProgress)
@@ -668,6 +705,7 @@ public final class Options {
                 batchBytes,
                 createIfMissing,
                 warmUp,
+                maxDiskBytes,
                 cacheBytes,
                 cacheName,
                 recoveryProgress,

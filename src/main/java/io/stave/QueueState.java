@@ -152,8 +152,17 @@ final class QueueState implements Attachments.Attachment {
      */
     @Nullable
     Claim take(boolean alsoUnreadable, long deadline) {
-        boolean waited = false;
         acquire();
+        try {
+            return awaitClaim(alsoUnreadable, deadline);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    @GuardedBy("lock")
+    private @Nullable Claim awaitClaim(boolean alsoUnreadable, long deadline) {
+        boolean waited = false;
         try {
             while (true) {
                 long now = now();
@@ -173,7 +182,6 @@ final class QueueState implements Attachments.Attachment {
             if (waited) {
                 wakeOne();
             }
-            lock.unlock();
         }
     }
 
@@ -283,7 +291,7 @@ final class QueueState implements Attachments.Attachment {
         return earlier == null && alsoUnreadable ? firstUnpinned(setAside) : earlier;
     }
 
-    private static @Nullable Claim firstUnpinned(TreeSet<Claim> claims) {
+    private static @Nullable Claim firstUnpinned(Iterable<Claim> claims) {
         for (Claim claim : claims) {
             if (!claim.pinned) {
                 return claim;

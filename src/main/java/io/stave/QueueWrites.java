@@ -3,7 +3,6 @@ package io.stave;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,8 +32,8 @@ final class QueueWrites {
         }
     }
 
-    private final Map<Object, Additions> byQueue = new IdentityHashMap<>(2);
-    private final Map<Completion, Boolean> completed = new IdentityHashMap<>(2);
+    private final IdentityHashMap<Object, Additions> byQueue = new IdentityHashMap<>(2);
+    private final IdentityHashMap<Completion, Boolean> completed = new IdentityHashMap<>(2);
 
     // Lists too, because iterating a map allocates, and the end of a commit must work on a full heap.
     private final List<Additions> additions = new ArrayList<>();

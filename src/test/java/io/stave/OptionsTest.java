@@ -84,6 +84,16 @@ class OptionsTest {
     }
 
     @Test
+    void diskLimitThatIsTooSmallIsRefusedWithTheMinimum() {
+        assertEquals(0, Options.defaults().maxDiskBytes(4 << 20).maxDiskBytes(0).maxDiskBytes());
+        for (long bytes : List.of(-1L, (4L << 20) - 1)) {
+            IllegalArgumentException refusal = assertThrows(
+                    IllegalArgumentException.class, () -> Options.defaults().maxDiskBytes(bytes));
+            assertEquals("maxDiskBytes must be 0, or at least 4194304 (4 MiB): " + bytes, refusal.getMessage());
+        }
+    }
+
+    @Test
     void optionsDifferIfAnySettingDoes() {
         Options options = Options.defaults();
         List<Options> others = List.of(
@@ -92,6 +102,7 @@ class OptionsTest {
                 options.asyncBytes(65_536),
                 options.createIfMissing(false),
                 options.warmUp(false),
+                options.maxDiskBytes(4 << 20),
                 options.cacheBytes(4096),
                 options.cacheName("shared"),
                 options.scrubPeriod(Duration.ZERO),

@@ -53,9 +53,7 @@ class TutorialTest {
         List<String> program = consoles.get(0).lines();
         assertEquals(
                 program.subList(1, program.size()),
-                ExampleCode.run(directory, "JobQueue", queue, store)
-                        .lines()
-                        .toList());
+                ExampleCode.run(directory, "JobQueue", queue, store).lines().toList());
 
         assertEquals(4, consoles.size()); // TutorialProjectIT runs the second
         for (Block console : consoles.subList(2, consoles.size())) {

@@ -93,6 +93,8 @@ enum Check {
     ENCODING(30),
     /** The documented way out of a full disk works. */
     FULL_DISK(20),
+    /** The directory never exceeds {@code maxDiskBytes}. */
+    DISK_LIMIT(99),
     /** A write that does not fit fails no other. */
     INDEPENDENT_WRITES(20),
     /** Health reports the work that a failing disk holds up, and that work resumes once the disk does. */

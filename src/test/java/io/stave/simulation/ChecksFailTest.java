@@ -146,6 +146,7 @@ class ChecksFailTest {
                                 "merge", (store, in, truth) -> store.merge(List.of()), Operation.LOAD, Operation.MERGE);
                     case MERGE_FORECAST -> this::forecastTooMuch;
                     case FULL_DISK -> this::refuseMerges;
+                    case DISK_LIMIT -> this::growAFileUnnoticed;
                     case INDEPENDENT_WRITES ->
                         () -> withLie("put", (store, in, truth) -> refuse(), Operation.OVERSIZED_BATCH);
                     case IDLE_STORE -> () -> withHealth(false, Operation.SETTLE);
@@ -204,7 +205,7 @@ class ChecksFailTest {
                 false,
                 false,
                 false,
-                smallDisk ? 1 << 20 : Configuration.LARGE_VOLUME,
+                smallDisk ? 1 << 20 : check == Check.DISK_LIMIT ? Configuration.LIMIT : Configuration.LARGE_VOLUME,
                 20_000,
                 0,
                 false,
@@ -617,6 +618,12 @@ class ChecksFailTest {
             day[0] = new LastingDamage(run, dice);
             day[0].run();
         }
+    }
+
+    private void growAFileUnnoticed() {
+        run.host.disk().damage("left.tmp", new byte[(int) Configuration.LIMIT]);
+        putAll();
+        run.host.restart(dice);
     }
 
     private void leaveATemporaryFile() {

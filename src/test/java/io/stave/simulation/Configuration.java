@@ -21,7 +21,7 @@ import java.time.Duration;
  * What a run draws once. Small limits make their edges reachable with few keys.
  *
  * @param expiringPercent the share of puts with an expiry
- * @param volumeBytes the capacity of the disk
+ * @param volumeBytes the capacity of the disk, or {@link #LIMIT} for a limit on a large one
  * @param windows whether files that are in use cannot be replaced or truncated
  * @param observed whether another thread reads during each write
  */
@@ -45,6 +45,9 @@ record Configuration(
         int processors) {
 
     static final long LARGE_VOLUME = 1L << 40;
+
+    /** The minimum of {@code Options.maxDiskBytes}. */
+    static final long LIMIT = 4 << 20;
 
     enum Access {
         UNIFORM,
@@ -74,13 +77,17 @@ record Configuration(
                 dice.oneIn(2),
                 dice.oneIn(4),
                 dice.oneIn(8),
-                keys >= 40 && dice.oneIn(4) ? dice.of(512L << 10, 1L << 20) : LARGE_VOLUME,
+                keys >= 40 && dice.oneIn(4) ? dice.of(512L << 10, 1L << 20, LIMIT) : LARGE_VOLUME,
                 dice.of(20_000, 500_000, 8_000_000),
                 dice.of(0, 0, 10, 100),
                 dice.oneIn(2),
                 dice.of(0.003, 0.03, 0.3),
                 dice.of(0.0, 0.01, 0.1),
                 dice.of(1, 2, 8));
+    }
+
+    boolean isLimited() {
+        return volumeBytes == LIMIT;
     }
 
     /** Draws the options of one open. */
@@ -95,7 +102,11 @@ record Configuration(
                         MergePolicy.automatic().segmentDeadRatio(0.2).segmentDeadBytes(2 << 10)));
         return plainOptions()
                 .durability(durability(dice))
-                .segmentLength(dice.of(4 << 10, 4 << 10, 16 << 10, dice.of(64 << 10, 256 << 10)))
+                .segmentLength(
+                        isLimited()
+                                ? dice.of(16 << 10, 64 << 10, 256 << 20)
+                                : dice.of(4 << 10, 4 << 10, 16 << 10, dice.of(64 << 10, 256 << 10)))
+                .maxDiskBytes(isLimited() ? LIMIT : 0)
                 .compression(content == Content.COMPRESSIBLE && dice.oneIn(2) ? Compression.ZSTD : Compression.NONE)
                 .mergePolicy(policy)
                 .warmUp(!dice.oneIn(8))

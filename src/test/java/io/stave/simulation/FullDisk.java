@@ -32,13 +32,21 @@ final class FullDisk {
         }
         run.promises.endFaultsAndViews(dice);
         run.reader.close();
-        String reason = fill() ? run.host.faults.disturbance() : "a disk that did not fill";
-        run.ledger.makeUnless(reason, Check.FULL_DISK, this::empty);
+        long excess = run.configuration.isLimited() && dice.oneIn(2) ? dice.of(300_000, 600_000, 2_000_000) : 0;
+        if (excess > 0) {
+            run.host.limit.raise(excess, dice);
+        }
+        boolean full = fill(run.configuration.volumeBytes() + excess);
+        if (excess > 0) {
+            run.host.limit.lower(excess, dice);
+        }
+        String reason = full ? run.host.faults.disturbance() : "a disk that did not fill";
+        run.ledger.makeUnless(reason, Check.FULL_DISK, () -> empty(excess > 0));
     }
 
     /** Returns whether a write was refused. Some runs begin with a batch that exceeds the store's reserve. */
-    private boolean fill() {
-        byte[] value = new byte[(int) run.configuration.volumeBytes() / keys / dice.of(1, 1, 2)];
+    private boolean fill(long bytes) {
+        byte[] value = new byte[(int) bytes / keys / dice.of(1, 1, 2)];
         int next = dice.oneIn(3) ? keys / dice.of(3, 5) : 0;
         if (next > 0) {
             apply(puts(0, next, value));
@@ -61,8 +69,9 @@ final class FullDisk {
         return Writes.one(run, dice, writes -> writes.apply(effects));
     }
 
-    private void empty() {
-        if (dice.oneIn(2)) {
+    /** With a lower limit, garbage may occupy the space that is reserved for deletes. */
+    private void empty(boolean limitWasLowered) {
+        if (!limitWasLowered && dice.oneIn(2)) {
             freeSpaceWithAPut();
         }
         Span most = run.keys.between(1, keys);
@@ -86,6 +95,7 @@ final class FullDisk {
         }
         run.idle(Duration.ofSeconds(5));
         assertNull(Writes.one(run, dice, writes -> writes.putOne(smallPut(0))).failure, "a put on the emptied disk");
+        run.host.limit.shrunk();
         run.reach(Milestone.FULL_DISK_EMPTIED);
     }
 
@@ -154,7 +164,8 @@ final class FullDisk {
         run.promises.endFaultsAndViews(dice);
         int length = Math.min(run.host.options().blobThreshold(), 20_000);
         // Longer than the free space, but short enough to share a group.
-        List<Effect> oversized = puts(0, (int) run.host.disk().free() / length + 1, new byte[length]);
+        long free = Math.min(run.host.disk().free(), run.host.limit.left());
+        List<Effect> oversized = puts(0, (int) free / length + 1, new byte[length]);
         boolean fits = run.store().health().diskHeadroom();
         Write[] small = new Write[6];
         Round round = new Round(run, dice);

@@ -92,7 +92,12 @@ final class Hardware {
     }
 
     long volumeBytes() {
-        return configuration.volumeBytes();
+        return configuration.isLimited() ? Configuration.LARGE_VOLUME : configuration.volumeBytes();
+    }
+
+    /** Called after a process has made a file longer. */
+    void grown(ProcessDirectory process) {
+        run.host.limit.grown(process);
     }
 
     boolean lendsMappings() {

@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
 final class Host implements StoreListener {
 
     final Faults faults;
+    final SizeLimit limit;
 
     private final Simulation run;
     private final Scheduler timer = new Scheduler(task -> {
@@ -60,7 +61,8 @@ final class Host implements StoreListener {
     Host(Simulation run) {
         this.run = run;
         this.faults = new Faults(run, this);
-        this.volumeBytes = run.configuration.volumeBytes();
+        this.limit = new SizeLimit(run);
+        this.volumeBytes = run.configuration.isLimited() ? Configuration.LARGE_VOLUME : run.configuration.volumeBytes();
         this.disk.capacity(volumeBytes);
         if (run.configuration.windows()) {
             disk.windowsRules();
@@ -165,7 +167,7 @@ final class Host implements StoreListener {
     }
 
     boolean hasSmallDisk() {
-        return volumeBytes != Configuration.LARGE_VOLUME;
+        return run.configuration.volumeBytes() != Configuration.LARGE_VOLUME;
     }
 
     boolean isClosing() {
@@ -307,6 +309,7 @@ final class Host implements StoreListener {
 
     private void endProcess(Dice dice) {
         run.ledger.make(Check.LEAKS, () -> assertEquals(List.of(), process.held(), "what a closed store still holds"));
+        limit.check();
         // A failed fsync leaves pages that look clean, until the machine restarts.
         if ((powerFails && process.isDead()) || disk.failures() > 0) {
             CrashState state =
@@ -328,7 +331,9 @@ final class Host implements StoreListener {
      */
     void makeRoomFor(SimulatedDirectory files) {
         long forDrops = 2L * Disks.read(files, ManifestFile.NAME).length;
-        volumeBytes = Math.max(volumeBytes, files.used() + forDrops + run.configuration.volumeBytes() / 4);
+        long spare = forDrops + run.configuration.volumeBytes() / 4;
+        volumeBytes = Math.max(volumeBytes, files.used() + spare);
+        limit.makeRoomFor(files, spare);
         run.trace(() -> "the files take " + files.used() + " of " + volumeBytes + " bytes");
     }
 
@@ -349,11 +354,12 @@ final class Host implements StoreListener {
         open(dice, true);
     }
 
-    private void open(Dice dice, boolean mayFail) {
+    void open(Dice dice, boolean mayFail) {
         if (settings == EngineSettings.DEFAULT || dice.oneIn(3)) {
             options = run.configuration.options(dice).listener(this);
             settings = run.configuration.settings(dice, timer);
         }
+        options = limit.applyTo(options);
         if (mayFail && run.includes(Operation.CLOCK_JUMP) && dice.oneIn(2)) {
             shiftClock(dice);
         }

@@ -238,6 +238,7 @@ final class ProcessDirectory implements StoreDirectory {
             boolean owner = name().equals(StoreFiles.OWNER) && source.remaining() > 20;
             file.write(
                     owner ? ByteBuffer.wrap("pid=0\n".repeat(20).getBytes(StandardCharsets.UTF_8)) : source, position);
+            hardware.grown(ProcessDirectory.this);
         }
 
         @Override
@@ -250,6 +251,7 @@ final class ProcessDirectory implements StoreDirectory {
         public void extend(long length) throws IOException {
             enter(Call.EXTEND, name(), length);
             file.extend(length);
+            hardware.grown(ProcessDirectory.this);
         }
 
         @Override

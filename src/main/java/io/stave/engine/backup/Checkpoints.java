@@ -184,7 +184,7 @@ public final class Checkpoints implements CheckpointView.Source {
             DamageMonitor damage) {
         this.damage = damage;
         this.knownDamage = store.damage;
-        this.directory = store.directory;
+        this.directory = store.limit.volume();
         this.manifestEditor = store.manifestEditor;
         this.reads = store.reads;
         this.clock = store.clock;

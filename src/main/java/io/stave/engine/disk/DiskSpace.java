@@ -1,5 +1,6 @@
 package io.stave.engine.disk;
 
+import java.util.Comparator;
 import io.stave.DiskRoom;
 import io.stave.DiskRoom.Level;
 import io.stave.StoreFullException;
@@ -68,7 +69,11 @@ public final class DiskSpace {
 
     private static final long MAX_LEFT_BY_STREAMS = 1 << 20;
 
+    /** A store above its limit may grow by 1/N for tombstones, in addition to the room for a merge. */
+    private static final int OVERDRAFT_SHARES = 8;
+
     private final StoreDirectory directory;
+    private final DiskLimit limit;
     private final LiveSegments segments;
     private final SegmentSizing sizing;
     private final Reserve file;
@@ -109,6 +114,9 @@ public final class DiskSpace {
     /** The length of the hint that is being written for a sealed segment. */
     private volatile long hintInFlight;
 
+    /** Whether the store is as close to its limit as a disk with a reserve file is to being full. */
+    private volatile boolean nearLimit;
+
     /** The lowest free space observed, including the blocks reserved for root. */
     private final AtomicLong minFree = new AtomicLong(Long.MAX_VALUE);
 
@@ -119,14 +127,15 @@ public final class DiskSpace {
      * @param refusal run when an append is rejected, since a merge may help
      */
     public DiskSpace(
-            StoreDirectory directory,
+            DiskLimit limit,
             LiveSegments segments,
             SegmentSizing sizing,
             Reserve file,
             LongSupplier dropBytes,
             Runnable refusal,
             EventDispatcher events) {
-        this.directory = directory;
+        this.directory = limit.directory();
+        this.limit = limit;
         this.segments = segments;
         this.sizing = sizing;
         this.file = file;
@@ -134,7 +143,7 @@ public final class DiskSpace {
         this.refusal = refusal;
         this.events = events;
         this.logger = new StoreLog(directory.path());
-        this.round = new MergeSpace(directory);
+        this.round = new MergeSpace(limit);
         this.links = new HardLinks(directory, segments::list);
         this.longSegments = new LongSegments(segments, sizing);
     }
@@ -187,6 +196,47 @@ public final class DiskSpace {
 
     public HardLinks links() {
         return links;
+    }
+
+    /** Whether there are segments whose deletion would not help. Links do not matter to the limit. Thread-safe. */
+    public boolean linksHoldSpace() {
+        return links.bytes() > 0 && !limit.isBinding();
+    }
+
+    /** Returns those segments. Thread-safe. */
+    public List<Segment> linkedSegments() {
+        return limit.isBinding() ? List.of() : links.find();
+    }
+
+    /** Returns the remedy for a full store, as sentences that start with a space, or null for the usual one. */
+    public @Nullable String advice() {
+        return limit.isBinding() ? limit.advice() : links.advice();
+    }
+
+    /**
+     * Called once by the open. Grants an overdraft to a store that could not otherwise be emptied, which happens only if
+     * its limit is new or lower.
+     */
+    public void reviewLimit() {
+        limit.overdraw(0);
+        if (limit.left() > limit.used()) {
+            return;
+        }
+        DiskShares shares = shares();
+        long free = limit.left() + file.bytes();
+        long longest = 0;
+        List<Segment> cheapestFirst = segments.list().stream()
+                .sorted(Comparator.comparingLong(MergeSpace::maxBytesToCopy))
+                .toList();
+        for (Segment input : cheapestFirst) {
+            longest = Math.max(longest, input.length());
+            if (free > 0 && MergeSpace.maxBytesToCopy(input) <= forCopies(free)) {
+                free += input.deadBytes() + input.tombstoneBytes();
+            }
+        }
+        if (free < shares.floorForDeletes() + shares.deletes() * 3 / 4) {
+            limit.overdraw(shares.floorForPuts() + DiskShares.withHint(longest) + limit.used() / OVERDRAFT_SHARES);
+        }
     }
 
     /**
@@ -315,12 +365,15 @@ public final class DiskSpace {
     /**
      * Returns the root-reserved space that merges and deletes can use in addition, if the store runs as root. Without
      * it, the store could not be emptied after other processes have exhausted those blocks too. File systems do not
-     * report how many of them are free, but whatever was released since the observed minimum certainly is.
+     * report how many of them are free, but whatever was released since the observed minimum certainly is. An
+     * overdraft counts as such space.
      */
     private long rootReservedBytes() throws IOException {
-        long free = directory.freeBytes();
+        long free = limit.volume().freeBytes();
         long lowest = minFree.accumulateAndGet(free, Math::min);
-        return Math.max(0, free - lowest - directory.usableBytes());
+        long usable = limit.volume().usableBytes();
+        long withRoot = Math.min(Math.max(usable, free - lowest), limit.leftWithOverdraft());
+        return Math.max(0, withRoot - Math.min(usable, Math.max(0, limit.left())));
     }
 
     /** Records that an admitted append ran out of space because another process used it. */
@@ -379,7 +432,7 @@ public final class DiskSpace {
                 : " Its records take " + bytes + " bytes, and indexing and merging them another " + (needed - bytes)
                         + ".";
         String advice = Objects.requireNonNullElse(
-                links.advice(),
+                advice(),
                 " Free disk space, or delete keys and merge. If a delete was refused, merge, then retry it."
                         + (urgent ? " A shorter batch may fit." : ""));
         return new StoreFullException(
@@ -403,6 +456,9 @@ public final class DiskSpace {
         long all = file.all();
         boolean scarce = all - shares.floorForPuts() - bytes < LOW_SPACE_SEGMENTS * sizing.now();
         all = scarce && evictCache.getAsBoolean() ? file.all() : all;
+        if (all >= shares.floorForPuts()) {
+            limit.overdraw(0);
+        }
         assuredForPuts = (all - bytes - shares.floorForPuts()) / ASSURED_SHARE;
         assuredForDeletes = (all - bytes - shares.floorForDeletes()) / ASSURED_SHARE;
         return all;
@@ -445,7 +501,7 @@ public final class DiskSpace {
                 ? room.spareBytes() >= LOW_SPACE_SEGMENTS * sizing.now() * 3 / 2
                 : room.level().compareTo(before) > 0;
         if (shouldReport && reportedLevel.compareAndSet(before, room.level()) && room.level() != before) {
-            events.room(room, room.level() == Level.AMPLE ? null : links.advice());
+            events.room(room, room.level() == Level.AMPLE ? null : advice());
         }
     }
 
@@ -587,9 +643,12 @@ public final class DiskSpace {
         return file.shrink(Long.MAX_VALUE);
     }
 
-    /** Whether the disk is so full that the reserve file exists, or would if its space were not in use. */
+    /**
+     * Whether the disk is so full that the reserve file exists, or would if its space were not in use, or the store is
+     * that close to its limit.
+     */
     public boolean tight() {
-        return file.lent || file.bytes() > 0;
+        return file.lent || file.bytes() > 0 || nearLimit;
     }
 
     /** Regrows the reserve file as far as space allows. Failures are harmless. */
@@ -597,9 +656,12 @@ public final class DiskSpace {
         file.discardIfSparse();
         try {
             long all = freeFor(0, shares());
-            longSegments.sawRoom(forCopies(all));
+            longSegments.sawRoom(forCopies(all + limit.overdraft()));
             DiskShares shares = shares();
-            boolean tight = all < (file.bytes() > 0 ? 2L : 1L) * TIGHT_FACTOR * shares.reserve();
+            nearLimit = limit.left() < TIGHT_FACTOR * shares.reserve();
+            // No other process can take what the limit leaves, so only the volume needs a reserve file.
+            long onVolume = limit.isBinding() ? limit.volume().usableBytes() + file.bytes() : all;
+            boolean tight = onVolume < (file.bytes() > 0 ? 2L : 1L) * TIGHT_FACTOR * shares.reserve();
             report(shares, all);
             if (tight) {
                 hold(shares);

@@ -48,7 +48,8 @@ public final class HardLinks {
     }
 
     /** Returns the remedy for a full disk if links hold space, as sentences that start with a space, or else null. */
-    public @Nullable String advice() {
+    @Nullable
+    String advice() {
         long bytes = bytes();
         return bytes == 0
                 ? null

@@ -1,6 +1,5 @@
 package io.stave.engine.disk;
 
-import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import io.stave.engine.segments.Segment;
@@ -17,7 +16,7 @@ import java.util.Map;
 @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes at a time
 public final class MergeSpace {
 
-    private final StoreDirectory directory;
+    private final DiskLimit limit;
 
     /**
      * Held while files are deleted, so that exact calculations do not count their space twice. It is a separate lock
@@ -44,8 +43,8 @@ public final class MergeSpace {
     /** The part of {@link #written} that does not occupy disk space yet and must be kept free. */
     volatile long pendingBytes;
 
-    MergeSpace(StoreDirectory directory) {
-        this.directory = directory;
+    MergeSpace(DiskLimit limit) {
+        this.limit = limit;
     }
 
     /** Begins a round with these inputs. */
@@ -54,7 +53,7 @@ public final class MergeSpace {
         try {
             end();
             for (Segment input : selected) {
-                if (directory.isLinked(input.name())) {
+                if (limit.volume().isLinked(input.name()) && !limit.isBinding()) {
                     linkedBytes += input.length();
                 } else {
                     inputs.put(input.id(), onDisk(input));

@@ -195,6 +195,11 @@ public interface StoreDirectory extends Closeable {
     /** Returns the size of the file system in bytes. One that reports no size counts as very large and empty. */
     long totalBytes() throws IOException;
 
+    /** Returns by how many bytes a file should at most be {@linkplain WritableFile#extend extended} beyond its data. */
+    default long maxHoleBytes() {
+        return MAX_MAPPING;
+    }
+
     /**
      * Allocates zeroed, writable, page-aligned off-heap memory. Every page is faulted in up front, so a later disk
      * failure cannot affect it. It counts toward neither {@code -Xmx} nor {@code -XX:MaxDirectMemorySize}.

@@ -48,7 +48,7 @@ final class LinkedInputs {
         if (copyBytes(all, compress) <= backgroundBudget(room, total)) {
             return Set.of(); // there is room whatever is linked, so spare the system calls
         }
-        List<Segment> linked = space.links().find();
+        List<Segment> linked = space.linkedSegments();
         long budget = backgroundBudget(room, total - length(linked));
         // A round takes one input, or several that fill one output.
         long round = Math.min(store.sizing.now(), copyBytes(linked, compress));
@@ -73,7 +73,7 @@ final class LinkedInputs {
         if (copyBytes(inputs, compress) <= budget) {
             return List.of();
         }
-        List<Segment> linked = space.links().find().stream()
+        List<Segment> linked = space.linkedSegments().stream()
                 .filter(segment -> inputs.contains(segment) && CompressionPolicy.bytesToCopy(segment, compress) > 0)
                 .toList();
         return copyBytes(linked, compress) <= budget ? List.of() : linked;
@@ -86,7 +86,7 @@ final class LinkedInputs {
                 copyBytes(unaffordable, compression.compresses()),
                 manualBudget(),
                 " Completed rounds are kept, and no data is lost."
-                        + Objects.requireNonNullElse(space.links().advice(), " Merge again."));
+                        + Objects.requireNonNullElse(space.advice(), " Merge again."));
     }
 
     private long manualBudget() throws IOException {

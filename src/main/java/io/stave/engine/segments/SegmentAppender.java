@@ -113,7 +113,8 @@ public final class SegmentAppender implements Closeable {
         String name = SegmentNames.segment(header.segmentId());
         WritableFile file = directory.create(name);
         try {
-            long length = Math.min(INITIAL_STEP, Math.max(capacity, SegmentHeader.LENGTH));
+            long step = Math.min(INITIAL_STEP, directory.maxHoleBytes());
+            long length = Math.min(step, Math.max(capacity, SegmentHeader.LENGTH));
             file.extend(length);
             file.write(header.encode(), 0);
             file.force();
@@ -242,6 +243,7 @@ public final class SegmentAppender implements Closeable {
             // The kernel maps a block in one piece only if the mapping covers all of it.
             length = (length + PageCache.BLOCK - 1) / PageCache.BLOCK * PageCache.BLOCK;
         }
+        length = Math.min(length, needed + directory.maxHoleBytes());
         zeros.claim(Long.MAX_VALUE); // no background write may extend the file concurrently
         file.extend(length);
         Mapping longer = map(directory, segment.name(), length);

@@ -1,5 +1,7 @@
 package io.stave.engine.storage;
 
+import io.stave.engine.io.NoSpaceException;
+import io.stave.engine.disk.DiskLimit;
 import io.stave.Keydir;
 import io.stave.KeydirUnavailableException;
 import io.stave.Options;
@@ -71,6 +73,7 @@ public final class Storage {
     public final KnownDamage damage;
     public final PinnedFiles pinnedFiles;
     public final HintBuilder hints;
+    public final DiskLimit limit;
     public final DiskSpace space;
     public final SegmentSizing sizing;
     public final Truncations truncations;
@@ -96,13 +99,14 @@ public final class Storage {
      * @param oldestUpload uploads from before this time, in epoch milliseconds, have expired
      */
     public Storage(
-            StoreDirectory directory,
+            StoreDirectory volume,
             Options options,
             EventDispatcher events,
             EngineSettings settings,
             long oldestUpload)
             throws IOException {
-        this.directory = directory;
+        this.limit = new DiskLimit(volume, options.maxDiskBytes());
+        this.directory = limit.directory();
         this.options = options;
         this.settings = settings;
         this.events = events;
@@ -130,7 +134,7 @@ public final class Storage {
             this.sizing =
                     new SegmentSizing(segments, options.mergePolicy(), options.segmentLength(), reserve.volumeBytes());
             this.space = new DiskSpace(
-                    directory, segments, sizing, reserve, this::bytesToListDrops, () -> diskFull.run(), events);
+                    limit, segments, sizing, reserve, this::bytesToListDrops, () -> diskFull.run(), events);
             this.zstdLender = space::lendLibraryShare;
             this.manifestEditor = new ManifestEditor(
                     directory,
@@ -147,6 +151,7 @@ public final class Storage {
                 reads.publish(null, Drops.of(manifest.unfinishedDrops(), manifest.lastSealedSequence()));
                 manifestEditor.retention().dropping(reads.drops().lastSilent());
             }
+            space.reviewLimit();
         } catch (IOException | RuntimeException | Error e) {
             abandon(e);
             throw e;
@@ -159,12 +164,18 @@ public final class Storage {
             throw new NoSuchFileException(ManifestFile.NAME, null, "there is no store, and createIfMissing is false");
         }
         lock = StoreLock.acquire(directory);
+        limit.measure();
     }
 
     private Recovery.Recovered recover(Reserve reserve, long oldestUpload) throws IOException {
         KeydirLoad.Settings loading = new KeydirLoad.Settings(keydirHandle.factory(), reclaimer::retire, settings);
         try {
             return new Recovery(directory, options.recoveryProgress(), loading, reserve, oldestUpload).run();
+        } catch (NoSpaceException e) {
+            if (!limit.suspend()) {
+                throw e;
+            }
+            return recover(reserve, oldestUpload);
         } catch (OutOfMemoryError e) {
             if (options.keydir() == Keydir.CHRONICLE) {
                 throw new KeydirUnavailableException(

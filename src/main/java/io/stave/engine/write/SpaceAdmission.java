@@ -121,7 +121,7 @@ final class SpaceAdmission {
             full = true;
             request.deservesRoom = check.urgent || check.splitDue;
             // Only a merge that frees its input returns a loan.
-            request.wantsLoan = check.urgent && check.isLong && space.links().bytes() == 0;
+            request.wantsLoan = check.urgent && check.isLong && !space.linksHoldSpace();
             throw space.refuse(request.content.recordBytes, check.needed, check.usable, check.urgent);
         }
         if (check.measurements++ > 0) {

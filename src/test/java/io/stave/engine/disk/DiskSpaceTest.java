@@ -67,7 +67,7 @@ class DiskSpaceTest {
             LiveSegments live = new LiveSegments(List.of(segments));
             reserve = Reserve.open(directory);
             return new DiskSpace(
-                    directory,
+                    new DiskLimit(directory, 0),
                     live,
                     new SegmentSizing(live, MergePolicy.automatic(), segmentLength, 1L << 40),
                     reserve,

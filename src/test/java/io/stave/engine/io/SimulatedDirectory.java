@@ -182,6 +182,11 @@ public final class SimulatedDirectory implements StoreDirectory {
         return disk.written();
     }
 
+    /** Returns the total length of the files, including their holes. */
+    public synchronized long length() {
+        return disk.length();
+    }
+
     /** Simulates another process filling the disk. */
     public synchronized void fillDisk() {
         capacity = disk.written();

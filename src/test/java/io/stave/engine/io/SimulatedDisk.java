@@ -99,6 +99,10 @@ final class SimulatedDisk {
         return sum;
     }
 
+    long length() {
+        return names.values().stream().mapToLong(node -> node.seen.length()).sum();
+    }
+
     /** Applies and logs an operation. */
     void apply(Operation operation) {
         if (operation.index() != log.size()) {
