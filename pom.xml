@@ -191,12 +191,41 @@
             **/KeydirCrashStatesTest, **/FingerprintCollisionsTest</excludes>
         </configuration>
       </plugin>
+      <!-- The OSGi headers of the library's jar. The excluded imports are those of the command line. -->
+      <plugin>
+        <groupId>biz.aQute.bnd</groupId>
+        <artifactId>bnd-maven-plugin</artifactId>
+        <version>7.4.0</version>
+        <executions>
+          <execution>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>bnd-process</goal>
+            </goals>
+            <configuration>
+              <manifestPath>${project.build.directory}/bundle/MANIFEST.MF</manifestPath>
+              <bnd><![CDATA[
+                Bundle-SymbolicName: io.stave
+                Import-Package: org.agrona.*;version=!, !io.stave.*, !picocli.*, !com.fasterxml.*, !tools.jackson.*, *;resolution:=optional
+                -exportcontents: io.stave, io.stave.backup, io.stave.cache, io.stave.metrics, io.stave.spring
+                -noextraheaders: true
+                -noimportjava: true
+                -removeheaders: Private-Package, Bundle-Developers, Bundle-SCM
+                -snapshot: SNAPSHOT
+              ]]></bnd>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
             <id>default-jar</id>
             <configuration>
+              <archive>
+                <manifestFile>${project.build.directory}/bundle/MANIFEST.MF</manifestFile>
+              </archive>
               <excludes>
                 <exclude>io/stave/cli/**</exclude>
                 <exclude>io/stave/crashtest/**</exclude>
@@ -342,6 +371,18 @@
           <artifactId>spring-boot-test</artifactId>
           <version>${spring-boot.version}</version>
           <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.felix</groupId>
+          <artifactId>org.apache.felix.framework</artifactId>
+          <version>7.0.5</version>
+          <scope>test</scope>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
         </dependency>
         <!-- For an example of the guide. -->
         <dependency>

@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
  * they were added, so the last write to a key wins. Passing a {@link KeySpace} or {@link TypedStave} restricts the
  * batch to that {@linkplain #store() store}.
  *
- * <p>{@link #bytes()} is limited to {@value Stave#MAX_BATCH_BYTES}, unless the batch is created with
- * {@link #Batch(long)}. An operation that would exceed the limit is rejected and leaves the batch unchanged. A batch
- * occupies about {@code bytes()} of heap, plus its values above 16 MiB, until it is cleared.
+ * <p>{@link #bytes()} is limited to {@value Stave#MAX_BATCH_BYTES}, unless the batch comes from
+ * {@link Stave#newBatch()} or {@link #Batch(long)}. An operation that would exceed the limit is rejected and leaves the
+ * batch unchanged. A batch occupies about {@code bytes()} of heap, plus its values above 16 MiB, until it is cleared.
  *
  * <p>Not thread-safe. A batch must not be modified while it is being applied, but may be as soon as {@code applyAsync}
  * returns.
@@ -139,10 +139,11 @@ public final class Batch {
      * @param value the value. One above {@value Stave#MAX_VALUE_LENGTH} bytes becomes a blob, and counts as 24 bytes
      *     toward the limit. {@code applyAsync} refuses it
      * @param options the expiry of this put. A time to live starts when the batch is applied, at the same instant for
-     *     all of its puts. Durability is chosen for the whole batch when it is applied
+     *     all of its puts. {@code keepExpiry} keeps what the key has after the batch's earlier writes. Durability is
+     *     chosen for the whole batch when it is applied
      * @return this batch
      * @throws IllegalArgumentException if a length is out of range, the batch would exceed its size limit, or
-     *     {@code options} set a durability or {@code keepExpiry}
+     *     {@code options} set a durability
      */
     public Batch put(byte[] key, byte[] value, WriteOptions options) {
         byte[] present = Objects.requireNonNull(value, "value must not be null; use delete to remove a key");
@@ -157,11 +158,7 @@ public final class Batch {
             throw new IllegalArgumentException("durability is chosen for the whole batch when it is applied, "
                     + "but the options of this put specify " + options.durability());
         }
-        if (options.keepExpiry()) {
-            throw new IllegalArgumentException(
-                    "keepExpiry is not supported in a batch; pass the entry's expiry " + "and require its version");
-        }
-        boolean expires = options.timeToLive() != null || options.expiry() != null;
+        boolean expires = options.timeToLive() != null || options.expiry() != null || options.keepExpiry();
         long length = checkFits(key, valueLength + (expires ? EXPIRY : 0), "put");
         int place = indexOfOptions(options);
         ByteBuffer chunk = chunkFor(2 * Integer.BYTES + key.remaining() + valueLength);
@@ -513,7 +510,7 @@ public final class Batch {
             throw new IllegalArgumentException(
                     "batch would exceed " + maxBytes + " bytes: it holds " + bytes + " and the " + what + " adds "
                             + length
-                            + ". Split it, or raise the limit to up to 1 GiB, with both new Batch(maxBytes) and Options.batchBytes");
+                            + ". Split it, or raise Options.batchBytes to up to 1 GiB and create the batch with Stave.newBatch()");
         }
         return length;
     }

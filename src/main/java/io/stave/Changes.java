@@ -78,7 +78,7 @@ public interface Changes {
      * must be the same. A read-only store that has not seen that change yet refreshes itself and waits up to six
      * seconds for it.
      *
-     * @param token a token from {@link Cursor#token()}
+     * @param token a token from {@link Cursor#token()} or {@link Snapshot#token()}
      * @return a cursor, which the caller must close
      * @throws ChangesLostException if changes may be missing, or the token belongs to another store or to a diverged
      *     history of this one, for example after the directory was rolled back to an older copy

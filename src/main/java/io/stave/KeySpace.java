@@ -315,6 +315,7 @@ public final class KeySpace implements KeySpaceReader {
      * From then on writers keep the count, and calls are immediate. That takes 70 to 140 bytes of off-heap memory for
      * each key in the space that has an expiry. Beyond 10,000 counted spaces, some are scanned again.
      */
+    @Override
     public long size() {
         return prefix(new byte[0]).count();
     }

@@ -71,6 +71,16 @@ public interface KeySpaceReader {
     Range prefix(byte[] prefix);
 
     /**
+     * {@return the number of unexpired keys} Each call scans them, except on a writable store and its key spaces; see
+     * {@link KeySpace#size()}.
+     *
+     * @since 0.10
+     */
+    default long size() {
+        return range(null, null).count();
+    }
+
+    /**
      * Returns a typed view of these keys and their values, all of which must have the given types.
      *
      * @param keys the key codec

@@ -132,9 +132,8 @@ public final class MergePolicy {
     }
 
     /**
-     * Sets the ratio of dead bytes across all sealed segments at which merging starts, and keeps the store close to it:
-     * this also sets {@link #maxDeadRatio()}. Without this call, the ratio moves between 0.23 and 0.4 with the load. So
-     * any value below 0.4, even 0.23, makes a busy store copy more and throttle its writers earlier.
+     * Sets the ratio of dead bytes across all sealed segments at which merging starts, and keeps the store close to it.
+     * It is the same as {@link #deadRatio(double, double) deadRatio(share, share)}.
      *
      * <p>A lower ratio trades write amplification for less space amplification. At 0.23, space amplification is about
      * 1.45, and 1.6 at worst. Both numbers apply from about 70 MiB of live data, with 1 KiB values, and include hints.
@@ -147,16 +146,33 @@ public final class MergePolicy {
      * @throws IllegalArgumentException if out of range
      */
     public MergePolicy deadRatio(double share) {
-        checkShare("deadRatio", share);
+        return deadRatio(share, share);
+    }
+
+    /**
+     * Sets both limits on the ratio of dead bytes across all sealed segments. The defaults are 0.23 and 0.4.
+     *
+     * @param start the ratio at which merging starts: greater than 0, and at most {@code max}
+     * @param max the ratio that a busy store may reach before writers are throttled: at most 1
+     * @return a copy with this setting
+     * @throws IllegalArgumentException if out of range
+     * @since 0.10
+     */
+    public MergePolicy deadRatio(double start, double max) {
+        checkShare("deadRatio", start);
+        checkShare("maxDeadRatio", max);
+        if (max < start) {
+            throw new IllegalArgumentException("maxDeadRatio must be at least deadRatio, " + start + ": " + max);
+        }
         return with(builder -> {
-            builder.deadRatio = share;
-            builder.maxDeadRatio = share;
+            builder.deadRatio = start;
+            builder.maxDeadRatio = max;
         });
     }
 
     /**
-     * {@return the ratio of dead bytes that a busy store may reach before writers are throttled} It is 0.4, or the
-     * value given to {@link #deadRatio(double)}. The limit in effect falls towards {@link #deadRatio()} as the disk
+     * {@return the ratio of dead bytes that a busy store may reach before writers are throttled} It is 0.4, unless
+     * {@link #deadRatio(double, double)} has set it. The limit in effect falls towards {@link #deadRatio()} as the disk
      * fills.
      *
      * @since 0.6

@@ -374,11 +374,12 @@ public final class Options {
     }
 
     /**
-     * Keeps the store's files below a total length at all times, merges included. The store behaves as on a disk of that
-     * size: puts throw {@link StoreFullException} while some space is still left, and deletes and merges use the rest.
+     * Keeps the store's files below a total length at all times, merges included. The store behaves as on a disk of
+     * that size: puts throw {@link StoreFullException} while some space is still left, and deletes and merges use the
+     * rest.
      *
-     * <p>A store that is already too large opens, and refuses puts until it has shrunk. Until then its deletes and merges
-     * may add to its size for a while.
+     * <p>A store that is already too large opens, and refuses puts until it has shrunk. Until then its deletes and
+     * merges may add to its size for a while.
      *
      * <p>The limit is not stored, so commands and other programs that open the store without it can exceed it.
      *

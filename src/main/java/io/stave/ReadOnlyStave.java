@@ -67,6 +67,23 @@ public interface ReadOnlyStave extends StaveReader {
     long version();
 
     /**
+     * Opens a view of the current state that later refreshes do not change. It waits until the keydir is loaded, and
+     * for the last step of a refresh in progress. A refresh never waits for a snapshot.
+     *
+     * <p>The snapshot takes up to 85 bytes for each key that a refresh changes or finds moved by a merge. If that would
+     * exceed {@link Options#snapshotBytes()} for all snapshots together, the refresh builds a new keydir and leaves
+     * them the old one, so they never overflow. Merged segments stay on the disk until the snapshot is closed. Blobs do
+     * not: reading one that the writer has deleted throws {@link StoreIOException}.
+     *
+     * @return the snapshot, which the caller must close
+     * @throws StoreIOException if the last refresh has failed halfway
+     * @since 0.10
+     */
+    default Snapshot snapshot() {
+        throw new UnsupportedOperationException(getClass().getName() + " does not implement ReadOnlyStave.snapshot");
+    }
+
+    /**
      * Visits every record of the current state in disk order, both live and dead. Reads each segment in full and
      * verifies every record. Blocks {@link #refresh()} and {@link #close()}, but not reads.
      *

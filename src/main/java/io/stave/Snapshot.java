@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A consistent point-in-time view of a store that can be read while writes and merges continue. Obtained from
- * {@link Stave#snapshot()}.
+ * {@link Stave#snapshot()}, or from {@link ReadOnlyStave#snapshot()}, which describes how its costs differ.
  *
  * <pre>{@code
  * try (Snapshot snapshot = store.snapshot();
@@ -54,6 +54,17 @@ public interface Snapshot extends AutoCloseable, ReadView {
 
     /** {@return the version up to which writes are included, or 0 if there were none} */
     long version();
+
+    /**
+     * {@return a token from which {@link Changes#resume} delivers the changes after this snapshot} Unlike the version,
+     * it identifies the store and its history. On a writable store, this call turns on tombstone retention, as opening
+     * a cursor does.
+     *
+     * @since 0.10
+     */
+    default String token() {
+        throw new UnsupportedOperationException(getClass().getName() + " does not implement Snapshot.token");
+    }
 
     /** {@return the store's clock time when this snapshot was opened, which determines what has expired} */
     Instant time();

@@ -618,6 +618,15 @@ public interface Stave extends StaveReader {
         return apply(batch, WriteOptions.defaults());
     }
 
+    /**
+     * {@return an empty batch whose size limit is this store's {@link Options#batchBytes()}}
+     *
+     * @since 0.10
+     */
+    default Batch newBatch() {
+        return new Batch();
+    }
+
     // -------------------------------------------------------------------------------------------- transactions
 
     /**

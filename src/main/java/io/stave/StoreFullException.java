@@ -5,10 +5,10 @@ import java.util.Objects;
 import java.util.OptionalLong;
 
 /**
- * Thrown when there is not enough disk space for a write, or {@link Options#maxDiskBytes()} leaves none. The write was rolled back completely, and the store accepts
- * writes again as soon as space is available. Deletes, commits that shrink the live data, and {@link Stave#merge()}
- * have a reserve of their own, so they can be used to free space, unless the hard links of a checkpoint hold it. The
- * message then says so.
+ * Thrown when there is not enough disk space for a write, or {@link Options#maxDiskBytes()} leaves none. The write was
+ * rolled back completely, and the store accepts writes again as soon as space is available. Deletes, commits that
+ * shrink the live data, and {@link Stave#merge()} have a reserve of their own, so they can be used to free space,
+ * unless the hard links of a checkpoint hold it. The message then says so.
  *
  * @since 0.1
  */

@@ -40,6 +40,15 @@ public interface TypedReader<K, V> {
     boolean contains(K key);
 
     /**
+     * {@return the number of keys} See {@link KeySpaceReader#size()}.
+     *
+     * @since 0.10
+     */
+    default long size() {
+        return range(null, null).count();
+    }
+
+    /**
      * Returns the keys between two bounds, in the order of their encoded bytes. That is the order of the keys
      * themselves only if the codec preserves it; see {@link TypedRange}.
      *

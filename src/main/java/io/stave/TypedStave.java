@@ -459,6 +459,7 @@ public final class TypedStave<K, V> implements TypedReader<K, V> {
      *
      * @since 0.6
      */
+    @Override
     public long size() {
         return space.size();
     }

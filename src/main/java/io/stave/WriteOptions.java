@@ -125,8 +125,7 @@ public final class WriteOptions {
      * {@code timeToLive(Duration.ofHours(1)).keepExpiry(true)} gives a counter that expires one hour after its first
      * increment.
      *
-     * <p>This requires reading the key's record. Batches and {@code putAsync} do not read, so they reject this option;
-     * instead, pass {@link Entry#expiry()} and make the write conditional on {@link Entry#version()}.
+     * <p>This requires reading the key's record, also in a batch and in {@code putAsync}.
      *
      * @param keepExpiry whether to preserve the expiry
      * @return a copy with this setting

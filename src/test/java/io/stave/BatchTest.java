@@ -240,7 +240,7 @@ class BatchTest {
                 assertThrows(IllegalArgumentException.class, () -> batch.put(KEY, new byte[exact + 1]));
         assertEquals(
                 "batch would exceed 67108864 bytes: it holds " + batch.bytes() + " and the put adds " + (left + 1)
-                        + ". Split it, or raise the limit to up to 1 GiB, with both new Batch(maxBytes) and Options.batchBytes",
+                        + ". Split it, or raise Options.batchBytes to up to 1 GiB and create the batch with Stave.newBatch()",
                 refused.getMessage());
         assertEquals(3, batch.count());
         batch.put(KEY, new byte[exact]);

@@ -9,7 +9,6 @@ import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.lock.StackGuard;
 import io.stave.engine.query.range.LiveKeys;
-import io.stave.engine.query.range.RangeSource;
 import io.stave.engine.query.range.SortedViews;
 import io.stave.engine.query.range.StoreRange;
 import io.stave.engine.read.Extent;
@@ -201,7 +200,7 @@ abstract class AbstractStoreReader implements StaveReader, NonBlockingReads.Sour
         keys.end();
     }
 
-    private RangeSource keys() {
+    final LiveKeys keys() {
         keys.ensureOpen();
         return keys;
     }

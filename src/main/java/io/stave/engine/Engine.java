@@ -314,12 +314,28 @@ public final class Engine extends AbstractStoreReader
     }
 
     private CompletableFuture<Long> putAsync(KeyBytes key, ByteBuffer value, WriteOptions writeOptions) {
-        if (writeOptions.keepExpiry()) {
-            throw new IllegalArgumentException("putAsync does not support keepExpiry; use compareAndSetAsync");
-        }
         checkValue(value);
+        if (writeOptions.keepExpiry()) {
+            return putAsyncKeepingExpiry(key, value, writeOptions);
+        }
         return components.writes.queue.writeAsync(
                 put(key, value, Condition.ALWAYS, 0, writeOptions), writeOptions.overflow());
+    }
+
+    /** Only a batch can be encoded again when the key's expiry changes before the write is admitted. */
+    private CompletableFuture<Long> putAsyncKeepingExpiry(KeyBytes key, ByteBuffer value, WriteOptions writeOptions) {
+        long now = storage.clock.now();
+        Instant ifAbsent = ExpiryClock.instant(storage.clock.expiry(writeOptions, now));
+        WriteOptions keep = WriteOptions.defaults().keepExpiry(true);
+        Batch put = new Batch()
+                .put(
+                        ByteBuffer.wrap(key.array(), key.offset(), key.length()),
+                        value,
+                        ifAbsent == null ? keep : keep.expiry(ifAbsent));
+        WriteRequest request = WriteRequest.ofPut(
+                new BatchWrites(put, storage, now, durability(writeOptions), components.purger, any -> null));
+        return components.writes.queue.writeAsync(
+                request, writeOptions.overflow(), () -> request.result().firstVersion());
     }
 
     @Override
@@ -352,6 +368,11 @@ public final class Engine extends AbstractStoreReader
     public CompletableFuture<Long> deleteAsync(ByteBuffer key, WriteOptions writeOptions) {
         return components.writes.queue.writeAsync(
                 delete(KeyBytes.of(key), Condition.PRESENT, 0, writeOptions), writeOptions.overflow());
+    }
+
+    @Override
+    public Batch newBatch() {
+        return new Batch(storage.options.batchBytes());
     }
 
     @Override
@@ -415,7 +436,7 @@ public final class Engine extends AbstractStoreReader
     public Snapshot snapshot() {
         Object jfrEvent = storage.events.beginOperation();
         try {
-            return components.queries.snapshot();
+            return components.queries.snapshot(version -> StoreChanges.tokenAt(components.changes, version));
         } finally {
             storage.events.ended(jfrEvent, "snapshot");
         }

@@ -6,6 +6,7 @@ import io.stave.Options;
 import io.stave.ReadOnlyStave;
 import io.stave.RecoveryReport;
 import io.stave.SegmentStats;
+import io.stave.Snapshot;
 import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.StoreIOException;
@@ -21,6 +22,7 @@ import io.stave.engine.merge.MergePicker;
 import io.stave.engine.query.range.LiveKeys;
 import io.stave.engine.query.range.SortedViews;
 import io.stave.engine.query.range.Timeline;
+import io.stave.engine.query.secondary.ReaderSnapshot;
 import io.stave.engine.readonly.SecondaryStore;
 import io.stave.engine.segments.Drops;
 import java.io.IOException;
@@ -97,6 +99,16 @@ public final class ReadOnlyEngine extends AbstractStoreReader implements ReadOnl
             throw failed("refreshing", path, e);
         } catch (UncheckedIOException e) {
             throw failed("refreshing", path, Objects.requireNonNull(e.getCause()));
+        }
+    }
+
+    @Override
+    public Snapshot snapshot() {
+        StackGuard.ensureRoom();
+        try {
+            return store.snapshot(view -> new ReaderSnapshot(store, keys(), view));
+        } catch (IOException e) {
+            throw failed("taking a snapshot of", path, e);
         }
     }
 

@@ -6,10 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.CorruptionException;
+import io.stave.ReadOnlyStave;
 import io.stave.Stave;
 import io.stave.backup.Shop;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.support.Background;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -93,6 +95,42 @@ class BackupCommandsTest {
         run(ExitCode.USAGE, "repair", "--from", store, store);
         run(ExitCode.USAGE, "backup", "delete", target, "");
         assertEquals(content, Shop.content(store));
+    }
+
+    /** The lost segment was created while the deleted key was put. */
+    @Test
+    void repairOfALostEndOfTheLogKeepsMergedDeletes() throws IOException {
+        Path copy = Files.createDirectory(root.resolve("copy"));
+        Path backups = root.resolve("other backups");
+        byte[] key = {1};
+        try (Stave open = Stave.open(
+                root.resolve("running"), Shop.OPTIONS.segmentLength(4096).blobThreshold(4096))) {
+            Path running = root.resolve("running");
+            open.put(new byte[] {2}, new byte[2500]);
+            open.put(key, key);
+            Background.await(() -> segments(running).size() == 2);
+            run(ExitCode.OK, "backup", "create", "--store", running, backups);
+            open.delete(key);
+            open.merge();
+            for (String name : segments(running)) {
+                Files.copy(running.resolve(name), copy.resolve(name));
+            }
+            Files.copy(running.resolve("MANIFEST"), copy.resolve("MANIFEST"));
+        }
+        Files.delete(copy.resolve("0000000000000002.seg"));
+        CommandResult repair = CommandResult.of("repair", "--from", backups, copy);
+        assertMentions(repair.out(), "0000000000000002.seg");
+        assertFalse(isVisible(copy, key), repair::toString);
+    }
+
+    private static boolean isVisible(Path directory, byte[] key) {
+        try (ReadOnlyStave reader = Stave.openReadOnly(directory)) {
+            return reader.contains(key);
+        }
+    }
+
+    private static List<String> segments(Path directory) {
+        return List.of(directory.toFile().list((parent, name) -> name.endsWith(".seg")));
     }
 
     @ParameterizedTest

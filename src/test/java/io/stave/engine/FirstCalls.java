@@ -111,7 +111,9 @@ final class FirstCalls {
         add("refresh", () -> readOnly.refresh());
         add("version", () -> readOnly.version());
         add("planMerge", () -> readOnly.planMerge());
+        add("snapshot", () -> readOnly.snapshot());
         run();
+        snapshot(readOnly.snapshot());
         cursors(readOnly);
         streams(readOnly);
         add("close", () -> readOnly.close());
@@ -138,6 +140,7 @@ final class FirstCalls {
         blobWrites();
         snapshot();
         handle();
+        add("newBatch", () -> store.newBatch());
         add("close", () -> store.close());
         run();
     }
@@ -159,6 +162,7 @@ final class FirstCalls {
         add("range", () -> view.range(PLAIN, DAMAGED).descending().after(LONG).first());
         add("prefix", () -> view.prefix(PLAIN).first(2));
         add("count", () -> view.range(null, null).count());
+        add("size", () -> view.size());
         add("spaces", () -> view.spaces());
         add("space", () -> view.space("s").get(PLAIN));
         add("typed", () -> view.space("t").typed(Codec.STRING, Codec.LONG).get("key"));
@@ -321,7 +325,12 @@ final class FirstCalls {
         Snapshot snapshot = store.snapshot();
         store.put(PLAIN, BLOB);
         store.dropPrefix(new byte[] {9});
+        snapshot(snapshot);
+    }
+
+    private void snapshot(Snapshot snapshot) throws Exception {
         view(snapshot);
+        add("token", () -> snapshot.token());
         add("version", () -> snapshot.version());
         add("time", () -> snapshot.time());
         add("pinnedBytes", () -> snapshot.pinnedBytes());

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.Batch;
 import io.stave.BlobWriter;
 import io.stave.Codec;
 import io.stave.Durability;
@@ -269,13 +268,6 @@ class UpdateTest {
         store.delete(KEY);
         store.put(KEY, VALUE, window);
         assertEquals(clock.instant().plusSeconds(60), store.getEntry(KEY).expiry());
-    }
-
-    @Test
-    void asyncPutAndBatchRejectKeepExpiry() {
-        assertThrows(IllegalArgumentException.class, () -> store.putAsync(KEY, VALUE, KEEP));
-        assertThrows(IllegalArgumentException.class, () -> new Batch().put(KEY, VALUE, KEEP));
-        assertThrows(IllegalArgumentException.class, () -> store.apply(new Batch().put(KEY, VALUE), KEEP));
     }
 
     @Test

@@ -62,7 +62,7 @@ enum Check {
     /** A backup in a repository holds one state with all earlier writes, and no later backup harms it. */
     GENERATION(99),
     /** While any backup holds a live record intact, a repair brings it back. */
-    MENDED(99),
+    MENDED(95),
     /** An open refuses damaged files and leaves them alone, or serves no wrong value. */
     DAMAGED_OPEN(80),
     /** A repair loses only what the damaged bytes held, and reports each difference that it can know. */

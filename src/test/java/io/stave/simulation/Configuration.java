@@ -96,7 +96,7 @@ record Configuration(
                 MergePolicy.manual(),
                 MergePolicy.manual(),
                 MergePolicy.automatic(),
-                MergePolicy.automatic().deadRatio(0.1).smallSegments(2),
+                MergePolicy.automatic().deadRatio(0.1, 0.15).smallSegments(2),
                 dice.of(
                         MergePolicy.automatic().deadBytes(16 << 10).bytesPerSecond(1 << 20),
                         MergePolicy.automatic().segmentDeadRatio(0.2).segmentDeadBytes(2 << 10)));

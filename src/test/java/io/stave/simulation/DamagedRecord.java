@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.stave.CorruptionException;
 import io.stave.engine.io.SimulatedDirectory;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -19,6 +20,9 @@ final class DamagedRecord {
         Value value = run.history.current()[key];
         if (value == null || value.bytes.length < 16 || value.expiry != Value.NO_EXPIRY || !run.repairs.quiesce(true)) {
             return;
+        }
+        if (Arrays.equals(value.bytes, new byte[value.bytes.length])) {
+            return; // the search would find the zeros ahead of the log
         }
         SimulatedDirectory disk = run.host.disk();
         for (String name : Disks.list(disk, ".seg")) {

@@ -172,18 +172,23 @@ final class Followers {
             if (usesReader) {
                 run.reader.store().refresh();
             }
-            if (dice.oneIn(2) && usesReader) {
+            String start = null;
+            if (dice.oneIn(3) && usesReader) {
                 load(run.reader.store(), run.reader.store().version());
-            } else if (dice.oneIn(2) && !usesReader) {
-                run.store().sync();
-                try (Snapshot snapshot = run.store().snapshot()) {
+            } else if (dice.oneIn(2)) {
+                if (!usesReader) {
+                    run.store().sync();
+                }
+                try (Snapshot snapshot =
+                        usesReader ? run.reader.store().snapshot() : run.store().snapshot()) {
                     load(snapshot, snapshot.version());
+                    start = dice.oneIn(2) ? snapshot.token() : null;
                 }
             }
             lastChange = version;
             run.log("it starts after v" + version);
             try {
-                return feed().after(version);
+                return start == null ? feed().after(version) : feed().resume(start);
             } catch (ChangesLostException e) {
                 assertTrue(version < feed().since(), "a version that the feed accepts is rejected");
                 throw e;

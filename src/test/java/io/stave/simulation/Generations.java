@@ -209,7 +209,7 @@ final class Generations {
             run.repairs.record(plan);
             Value[] state = run.repairs.finish(restored, List.of(plan), injury);
             if (mends) {
-                checkMended(state);
+                checkMended(state, injury);
             }
             run.repairs.addExpired(restored, state);
             run.host.makeRoomFor(restored);
@@ -250,6 +250,16 @@ final class Generations {
     }
 
     /** While any backup holds a live record intact, a repair brings it back. */
+    void checkMended(Value[] repaired, Injury injury) {
+        // A repair restarts the history, so only a hint can then show that an ancestor's record is the lost one.
+        boolean unproven = injury.hasLostManifest() ? injury.hasLostSegment() : !knowsStore && injury.mayHaveLostDrop();
+        if (unproven && run.hasReached(Milestone.FORKED)) {
+            run.ledger.skip(Check.MENDED, "no file that tells this fork from the others");
+            return;
+        }
+        checkMended(repaired);
+    }
+
     void checkMended(Value[] repaired) {
         Value[] before = run.history.current();
         for (int key = 0; key < before.length; key++) {

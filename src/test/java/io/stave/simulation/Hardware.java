@@ -80,7 +80,8 @@ final class Hardware {
     }
 
     boolean isLink(SimulatedDirectory directory, String name, SimulatedDirectory source) {
-        return links.getOrDefault(directory, Map.of()).get(name) == source;
+        return links.getOrDefault(directory, Map.of()).get(name) == source
+                && !Disks.list(source, name).isEmpty();
     }
 
     boolean isPageCached() {

@@ -4,9 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.ReadOnlyStave;
+import io.stave.Snapshot;
 import io.stave.StaveException;
 import io.stave.StoreIOException;
 import io.stave.engine.ReadOnlyEngine;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -17,9 +19,12 @@ import org.jspecify.annotations.Nullable;
 /** A read-only store in another process, which outlives the writer unless the machine restarts. */
 final class ReaderProcess {
 
+    private static final int MAX_SNAPSHOTS = 3;
+
     private final Simulation run;
     private @Nullable ProcessDirectory process;
     private @Nullable ReadOnlyStave reader;
+    private final List<Snapshot> snapshots = new ArrayList<>();
     private long version;
 
     ReaderProcess(Simulation run) {
@@ -32,7 +37,9 @@ final class ReaderProcess {
             run.log("open a reader");
             reader = ReadOnlyEngine.open(
                     process,
-                    Configuration.plainOptions().cacheBytes(run.host.options().cacheBytes()),
+                    Configuration.plainOptions()
+                            .cacheBytes(run.host.options().cacheBytes())
+                            .snapshotBytes(run.host.options().snapshotBytes()),
                     run.host.settings());
             version = 0;
         }
@@ -42,6 +49,8 @@ final class ReaderProcess {
     void use(Dice dice) {
         if (dice.oneIn(15)) {
             close();
+        } else if (dice.oneIn(3)) {
+            useSnapshot(dice);
         } else if (dice.oneIn(4)) {
             readDuringRefresh(dice);
         } else if (dice.oneIn(3)) {
@@ -49,6 +58,43 @@ final class ReaderProcess {
         } else {
             refresh(run.anyKey(dice), dice, Runnable::run);
         }
+    }
+
+    /** Opens or closes a snapshot, and reads one, perhaps during a refresh. */
+    private void useSnapshot(Dice dice) {
+        if (dice.below(MAX_SNAPSHOTS) >= snapshots.size()) {
+            snapshots.add(store().snapshot());
+            run.log("open a snapshot of " + name());
+        } else if (dice.oneIn(2)) {
+            snapshots.remove(dice.below(snapshots.size())).close();
+        }
+        if (snapshots.isEmpty()) {
+            return;
+        }
+        Snapshot snapshot = dice.among(snapshots);
+        String name = "the reader's snapshot " + snapshot.version();
+        int key = run.anyKey(dice);
+        CompletableFuture<?> refresh = run.scheduler.start(dice.oneIn(2) ? store()::refresh : store()::version);
+        Observation seen;
+        try {
+            seen = switch (dice.below(3)) {
+                case 0 -> run.reads.all(name, snapshot);
+                case 1 -> run.reads.inDiskOrder(snapshot, key, dice);
+                default -> run.reads.any(name, snapshot, key, dice);
+            };
+        } catch (StoreIOException e) {
+            if (!isOutdated(e)) {
+                throw e;
+            }
+            excuseOutdated(e, snapshot.version());
+            return;
+        } finally {
+            Simulation.join(refresh);
+        }
+        run.log(seen.toString());
+        long time = snapshot.time().toEpochMilli();
+        run.compare(Check.READER, seen, snapshot.version(), time, time);
+        run.reachIf(snapshot.pinnedBytes() > 0 && snapshot.undoBytes() > 0, Milestone.READER_SNAPSHOT_PINS_FILES);
     }
 
     /** Refreshes and reads. {@code checks} receives the comparison with the model. */
@@ -177,6 +223,8 @@ final class ReaderProcess {
             run.followers.pause();
             reader.close();
             reader = null;
+            snapshots.forEach(Snapshot::close);
+            snapshots.clear();
             run.ledger.make(
                     Check.LEAKS, () -> assertEquals(List.of(), process.held(), "what a closed reader still holds"));
         }

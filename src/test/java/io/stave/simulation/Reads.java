@@ -74,7 +74,7 @@ final class Reads {
         for (int key = 0; key < keys.count(); key++) {
             seen.key(key, Found.of(view.get(keys.key(key))));
         }
-        seen.count(0, keys.count(), view.range(null, null).count());
+        seen.count(0, keys.count(), view.size());
         return seen;
     }
 

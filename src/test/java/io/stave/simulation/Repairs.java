@@ -23,6 +23,7 @@ import io.stave.engine.io.StoreId;
 import io.stave.engine.repair.Damage;
 import io.stave.engine.repair.Generation;
 import io.stave.engine.repair.KeyRecord;
+import io.stave.engine.repair.Rebuild;
 import io.stave.engine.repair.RepairPlan;
 import io.stave.engine.repair.SimulatedRepair;
 import io.stave.simulation.Observation.Found;
@@ -203,7 +204,7 @@ final class Repairs {
         }
         Value[] state = finish(files, plans, injury);
         if (mends) {
-            run.generations.checkMended(state);
+            run.generations.checkMended(state, injury);
         }
         for (Damage damage : plan.losses().keys() > 0 && plans.size() == 1 ? plan.damages() : List.<Damage>of()) {
             if (injury.touches(damage.file())
@@ -446,7 +447,12 @@ final class Repairs {
                     : plan.rebuild() == null ? Stream.empty() : plan.rebuild().undecided().stream();
             boolean warned =
                     plan.rebuild() != null && !plan.rebuild().unreadable().isEmpty();
+            boolean revived = entry != null
+                    && plan.rebuild() != null
+                    && lostCaches
+                    && plan.rebuild().warnings().stream().anyMatch(text -> text.startsWith(Rebuild.MAY_BE_MERGED));
             if ((warned && (entry != null || wasHeld))
+                    || revived
                     || doubtful.anyMatch(record -> run.keys.indexOf(record.key()) == key)) {
                 return "a lost list of segments";
             }

@@ -148,10 +148,10 @@ final class Writes {
         Write write = new Write("put with " + options, store.durability());
         write.effects.add(put);
         round.call(write, () -> {
-            switch (dice.below(options.keepExpiry() ? 2 : 4)) {
+            switch (dice.below(4)) {
                 case 0 -> write.wrote(store.put(key(put), put.bytes(), options));
                 case 1 -> store.runInTransaction(transaction -> transaction.put(key(put), put.bytes(), options));
-                case 2 -> write.wrote(store.apply(new Batch().put(key(put), put.bytes(), options)));
+                case 2 -> write.wrote(store.apply(store.newBatch().put(key(put), put.bytes(), options)));
                 default -> write.wrote(Simulation.join(store.putAsync(key(put), put.bytes(), options)));
             }
             write.effects.set(0, resolve.apply(put));

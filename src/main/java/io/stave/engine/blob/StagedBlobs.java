@@ -35,6 +35,9 @@ public final class StagedBlobs implements BatchWrites.LargeValues, AutoCloseable
     private @Nullable WriteRequest request;
     private boolean entered;
 
+    /** The index in {@link #staged} of the next large value. */
+    private int next;
+
     StagedBlobs(Blobs blobs, int threshold, Supplier<WriteRequest> conditions) {
         this.conditions = conditions;
         this.blobs = blobs;
@@ -45,6 +48,9 @@ public final class StagedBlobs implements BatchWrites.LargeValues, AutoCloseable
     public @Nullable ByteBuffer stage(ByteBuffer value) {
         if (value.remaining() <= threshold) {
             return null;
+        }
+        if (next < staged.size()) {
+            return staged.get(next++).encode();
         }
         if (!entered) {
             blobs.enter();
@@ -58,7 +64,13 @@ public final class StagedBlobs implements BatchWrites.LargeValues, AutoCloseable
         }
         BlobReference blob = blobs.write(value);
         staged.add(blob);
+        next++;
         return blob.encode();
+    }
+
+    @Override
+    public void rewind() {
+        next = 0;
     }
 
     /** Records the request that refers to them, before it is submitted, and returns it. */

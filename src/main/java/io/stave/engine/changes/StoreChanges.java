@@ -48,6 +48,13 @@ public final class StoreChanges implements Changes, WriterHistory {
         return new StoreChanges(store, prefix.clone(), true, true);
     }
 
+    /** Returns the token of a consumer that has the state of a version, and retains the deletes that it will need. */
+    public static String tokenAt(Store store, long version) {
+        StoreChanges changes = of(store, new byte[0]);
+        changes.follow();
+        return changes.start(version).encode();
+    }
+
     @Override
     public String storeId() {
         return store.id.toString();

@@ -190,11 +190,6 @@ public final class DiskLimit {
         return ceiling - used;
     }
 
-    /** What is left of the overdraft. */
-    long overdraft() {
-        return Math.max(0, leftWithOverdraft() - Math.max(0, left()));
-    }
-
     /** Whether the limit leaves less space than the volume. */
     public boolean isBinding() {
         try {

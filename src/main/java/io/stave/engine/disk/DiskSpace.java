@@ -1,6 +1,5 @@
 package io.stave.engine.disk;
 
-import java.util.Comparator;
 import io.stave.DiskRoom;
 import io.stave.DiskRoom.Level;
 import io.stave.StoreFullException;
@@ -15,6 +14,7 @@ import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
@@ -214,28 +214,28 @@ public final class DiskSpace {
     }
 
     /**
-     * Called once by the open. Grants an overdraft to a store that could not otherwise be emptied, which happens only if
-     * its limit is new or lower.
+     * Called once by the open. Grants an overdraft to a store that could not otherwise be emptied, which happens only
+     * if its limit is new or lower.
      */
     public void reviewLimit() {
         limit.overdraw(0);
         if (limit.left() > limit.used()) {
             return;
         }
-        DiskShares shares = shares();
+        DiskShares shares = shares(Copies.of(segments.list(), longSegments::isLong));
         long free = limit.left() + file.bytes();
-        long longest = 0;
         List<Segment> cheapestFirst = segments.list().stream()
                 .sorted(Comparator.comparingLong(MergeSpace::maxBytesToCopy))
                 .toList();
         for (Segment input : cheapestFirst) {
-            longest = Math.max(longest, input.length());
             if (free > 0 && MergeSpace.maxBytesToCopy(input) <= forCopies(free)) {
                 free += input.deadBytes() + input.tombstoneBytes();
             }
         }
+        // Under an unchanged limit, merges can return all that deletes have spent.
         if (free < shares.floorForDeletes() + shares.deletes() * 3 / 4) {
-            limit.overdraw(shares.floorForPuts() + DiskShares.withHint(longest) + limit.used() / OVERDRAFT_SHARES);
+            limit.overdraw(shares.floorForPuts() + limit.used() / OVERDRAFT_SHARES);
+            longSegments.sawRoom(Long.MAX_VALUE);
         }
     }
 
@@ -365,8 +365,8 @@ public final class DiskSpace {
     /**
      * Returns the root-reserved space that merges and deletes can use in addition, if the store runs as root. Without
      * it, the store could not be emptied after other processes have exhausted those blocks too. File systems do not
-     * report how many of them are free, but whatever was released since the observed minimum certainly is. An
-     * overdraft counts as such space.
+     * report how many of them are free, but whatever was released since the observed minimum certainly is. An overdraft
+     * counts as such space.
      */
     private long rootReservedBytes() throws IOException {
         long free = limit.volume().freeBytes();
@@ -656,7 +656,7 @@ public final class DiskSpace {
         file.discardIfSparse();
         try {
             long all = freeFor(0, shares());
-            longSegments.sawRoom(forCopies(all + limit.overdraft()));
+            longSegments.sawRoom(forCopies(all));
             DiskShares shares = shares();
             nearLimit = limit.left() < TIGHT_FACTOR * shares.reserve();
             // No other process can take what the limit leaves, so only the volume needs a reserve file.

@@ -36,8 +36,11 @@ public final class LongSegments {
 
     /** Whether room is reserved for the segment's live records, however long they are. */
     boolean isReserved(Segment segment) {
-        long live = segment.liveBytes();
-        return live > sizing.maxRoutineCopy() && live <= maxCopy.get() && !isOneRecord(segment);
+        return isLong(segment) && segment.liveBytes() <= maxCopy.get();
+    }
+
+    boolean isLong(Segment segment) {
+        return segment.liveBytes() > sizing.maxRoutineCopy() && !isOneRecord(segment);
     }
 
     /** False if deletes have only just made the segment short enough. Its reservation must not stop them. */

@@ -64,6 +64,9 @@ public final class StackGuard {
 
     /** Returns null on a runtime that cannot define classes, which then goes without the check. */
     private static @Nullable MethodHandle defineProbe(int bytes) {
+        if (System.getProperty("org.graalvm.nativeimage.imagecode") != null) {
+            return null; // a native image would throw an Error of its own
+        }
         try {
             MethodHandles.Lookup lookup = MethodHandles.lookup().defineHiddenClass(classFile(bytes), true);
             return lookup.findStatic(lookup.lookupClass(), "probe", MethodType.methodType(int.class, int[].class));

@@ -25,6 +25,7 @@ import io.stave.engine.storage.Storage;
 import io.stave.engine.write.PublicationListener;
 import io.stave.internal.Bounds;
 import java.util.List;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The snapshots, range scans and counts of a writable store. Passes each published write on to them. */
@@ -56,7 +57,12 @@ public final class Queries implements PublicationListener {
         this.savedRanges = new SavedRanges(keys, store.segments);
     }
 
-    public Snapshot snapshot() {
+    /** {@code tokens} implements {@link Snapshot#token}. */
+    public Snapshot snapshot(LongFunction<String> tokens) {
+        return snapshot().withTokens(tokens);
+    }
+
+    private SnapshotHandle snapshot() {
         return snapshots.open(keys, false);
     }
 

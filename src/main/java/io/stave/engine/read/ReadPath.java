@@ -1,9 +1,11 @@
 package io.stave.engine.read;
 
 import io.stave.Options;
+import io.stave.SnapshotClosedException;
 import io.stave.StoreClosedException;
 import io.stave.engine.common.Counters;
 import io.stave.engine.common.EngineSettings;
+import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.io.ColdReader;
 import io.stave.engine.io.MappedFile;
@@ -37,9 +39,15 @@ public final class ReadPath {
     /** The ideal number of keys per {@link #prefetch} call: about as many loads as a processor can have in flight. */
     public static final int PREFETCH_BATCH = 16;
 
+    private final ReadContext context;
+    private final Counters counters;
+
+    /** For a snapshot of a read-only store, the store's own instance. */
+    private final @Nullable ReadPath parent;
+
     private final StoreDirectory directory;
     private final ReaderEpoch epoch;
-    final ColdReads cold = new ColdReads();
+    final ColdReads cold;
     private final CachedRecords cached;
     private final PointReads points;
     private final ReadAhead ahead;
@@ -99,8 +107,12 @@ public final class ReadPath {
             EngineSettings engine,
             BooleanSupplier keydirLoading) {
         EngineSettings settings = engine.limitedBy(options);
+        this.context = store;
+        this.counters = counters;
+        this.parent = null;
         this.directory = store.directory();
         this.epoch = store.epoch();
+        this.cold = new ColdReads();
         this.view = new View(null, store.keydir(), store.segments(), Drops.NONE);
         this.warmUp = new WarmUpTrigger(WarmUpTarget.RECORDS, this, epoch, counters, settings, keydirLoading);
         this.hintWarmUp = new WarmUpTrigger(WarmUpTarget.HINTS, this, epoch, counters, settings, keydirLoading);
@@ -108,6 +120,36 @@ public final class ReadPath {
         this.points = new PointReads(this, store, cold, counters);
         this.ahead = new ReadAhead(this, epoch, cold);
         this.deferred = new DeferredReads(this, store, counters);
+    }
+
+    /** Creates the reads of a view that never changes, at a fixed time. They end when either instance is closed. */
+    public ReadPath(ReadPath parent, View frozen, ExpiryClock time) {
+        ReadContext store = parent.context;
+        this.context = new ReadContext(
+                store.directory(),
+                store.hash(),
+                frozen.keydir,
+                frozen.segments,
+                store.epoch(),
+                time,
+                store.events(),
+                store.blobs());
+        this.counters = parent.counters;
+        this.parent = parent;
+        this.directory = parent.directory;
+        this.epoch = parent.epoch;
+        this.cold = parent.cold;
+        this.view = frozen;
+        this.warmUp = parent.warmUp;
+        this.hintWarmUp = parent.hintWarmUp;
+        this.cached = parent.cached;
+        this.points = new PointReads(this, context, cold, counters);
+        this.ahead = new ReadAhead(this, epoch, cold);
+        this.deferred = new DeferredReads(this, context, counters);
+    }
+
+    public ReadContext context() {
+        return context;
     }
 
     public PointReads points() {
@@ -171,6 +213,20 @@ public final class ReadPath {
         int slot = epoch.enter();
         try {
             return view().findInKeydir(high, low, key, into);
+        } finally {
+            epoch.exit(slot);
+        }
+    }
+
+    /** Whether a get of the key would read the record at this position. */
+    public boolean isLatest(KeyBytes key, Segment segment, long offset) {
+        Fingerprint fingerprint = fingerprint(key);
+        Location at = new Location();
+        int slot = epoch.enter();
+        try {
+            return view().find(fingerprint.high, fingerprint.low, key, at)
+                    && at.segment == segment.handle()
+                    && at.offset == offset;
         } finally {
             epoch.exit(slot);
         }
@@ -285,6 +341,9 @@ public final class ReadPath {
     /** Throws if the store is closed. */
     public void ensureOpen() {
         if (closed) {
+            throw parent == null ? new StoreClosedException() : new SnapshotClosedException();
+        }
+        if (parent != null && parent.closed) {
             throw new StoreClosedException();
         }
     }

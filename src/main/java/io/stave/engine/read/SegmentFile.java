@@ -33,6 +33,13 @@ public final class SegmentFile implements ReadableFile {
         this.replaced = replaced;
     }
 
+    /** For the reads of a frozen view, whose segments are never replaced. */
+    public static SegmentFile ofFrozen(ReadPath reads, Segment segment) {
+        return new SegmentFile(reads, segment, replaced -> {
+            throw new IllegalStateException("the snapshot does not have " + replaced.name());
+        });
+    }
+
     @Override
     public String name() {
         return segment.name();

@@ -37,6 +37,7 @@ final class IncrementalRefresh {
     private final LogTailer log;
     private final ReadPath reads;
     private final SecondaryView view;
+    private final FrozenViews snapshots;
     private final Manifest manifest;
     private final Map<Long, ListedSegment> listed;
 
@@ -62,12 +63,14 @@ final class IncrementalRefresh {
             LogTailer log,
             ReadPath reads,
             SecondaryView view,
+            FrozenViews snapshots,
             Manifest manifest) {
         this.directory = directory;
         this.hash = hash;
         this.log = log;
         this.reads = reads;
         this.view = view;
+        this.snapshots = snapshots;
         this.manifest = manifest;
         this.listed = byId(manifest);
         this.overlay = new RefreshOverlay(view.memory());
@@ -111,7 +114,7 @@ final class IncrementalRefresh {
             for (Tail tail : tails) {
                 steps.add(replay(tail, changes));
             }
-            planned = changes.deleteDropped();
+            planned = changes.deleteDropped() && snapshots.canFollow(view.keydir(), overlay.count());
             return planned;
         } catch (ChangeCollector.TooManyChanges e) {
             return false;
@@ -207,6 +210,16 @@ final class IncrementalRefresh {
         return !steps.isEmpty() || !added.isEmpty() || !gone.isEmpty();
     }
 
+    /** Must precede {@link #apply}. If it fails, nothing has changed. */
+    void preserveSnapshots() {
+        try {
+            snapshots.beforeChange(view.keydir(), overlay);
+        } catch (RuntimeException | Error e) {
+            overlay.release();
+            throw e;
+        }
+    }
+
     /**
      * Publishes all changes atomically and returns the new view.
      *
@@ -247,10 +260,10 @@ final class IncrementalRefresh {
         LiveSegments segments = view.segments();
         segments.swap(gone, List.of());
         for (Segment segment : gone) {
-            segment.hint().close();
-            retire.accept(() -> {
-                segments.remove(segment);
-                segment.mapping().release();
+            retire.accept(() -> segments.remove(segment));
+            snapshots.afterUse(segment, () -> {
+                segment.hint().close();
+                retire.accept(segment.mapping()::release);
             });
         }
     }

@@ -31,6 +31,9 @@ final class RefreshOverlay implements Overlay {
     /** The maximum number of keys, for which the table takes 1 GiB. */
     static final int MAX_KEYS = 3 << 23;
 
+    /** Just after the table has grown. */
+    static final int MAX_BYTES_PER_KEY = 85;
+
     /** The location of a deleted key. No record has it, since segments end below 2 GiB. */
     static final long DELETED = -1;
 

@@ -5,6 +5,7 @@ import io.stave.CorruptionException;
 import io.stave.Options;
 import io.stave.RecoveryProgress.Phase;
 import io.stave.RecoveryReport;
+import io.stave.Snapshot;
 import io.stave.Stats;
 import io.stave.StoreClosedException;
 import io.stave.StoredRecord;
@@ -43,8 +44,9 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -76,6 +78,7 @@ public final class SecondaryStore {
     public final ReadPath reads;
     public final EventDispatcher events;
     public final StoreChanges.Store changes;
+    public final FrozenViews snapshots;
 
     private final StoreDirectory directory;
     private final KeyHash hash;
@@ -103,8 +106,8 @@ public final class SecondaryStore {
     private volatile boolean closed;
 
     /**
-     * Whether an incremental refresh failed midway, so that readers see all of it but the keydir has only part. Guarded
-     * by the lock.
+     * Whether an incremental refresh failed midway, so that readers see all of it but the keydir has only part. Written
+     * under both locks.
      */
     private boolean halfRefreshed;
 
@@ -130,7 +133,7 @@ public final class SecondaryStore {
         this.manifests = manifests;
         this.log = log;
         this.view = view;
-
+        this.snapshots = new FrozenViews(options.snapshotBytes());
         this.clock = ExpiryClock.of(options.clock());
         this.keepChanges = options.keepChanges();
         this.settings = settings;
@@ -313,9 +316,10 @@ public final class SecondaryStore {
             throws IOException {
         boolean descends = Lineage.descends(directory, manifest, previous);
         if (descends && !halfRefreshed) {
-            IncrementalRefresh refresh = new IncrementalRefresh(directory, hash, log, reads, previous, manifest);
+            IncrementalRefresh refresh =
+                    new IncrementalRefresh(directory, hash, log, reads, previous, snapshots, manifest);
             if (refresh.plan(mappedSegments)) {
-                return () -> apply(refresh, manifest);
+                return () -> excludingSnapshots(() -> apply(refresh, manifest));
             }
         }
         firstLoad.await(); // the load reads mappings that this refresh will release
@@ -324,7 +328,41 @@ public final class SecondaryStore {
         }
         FullRefresh load = new FullRefresh(directory, hash, log, reclaimer::retire, manifest, mappedSegments, settings);
         load.pin(!descends);
-        return () -> replace(previous, load.loadFully().withMinVersion(descends ? previous.version() : 0));
+        return () -> {
+            SecondaryView loaded = load.loadFully().withMinVersion(descends ? previous.version() : 0);
+            return excludingSnapshots(() -> replace(previous, loaded));
+        };
+    }
+
+    private boolean excludingSnapshots(BooleanSupplier publish) {
+        snapshots.lock.lock();
+        try {
+            return publish.getAsBoolean();
+        } finally {
+            snapshots.lock.unlock();
+        }
+    }
+
+    /** Creates a snapshot of the current view. It must {@linkplain FrozenViews#release release} the view. */
+    public Snapshot snapshot(Function<FrozenView, Snapshot> open) throws IOException {
+        ensureOpen();
+        firstLoad.await();
+        snapshots.lock.lock();
+        try {
+            ensureOpen();
+            if (halfRefreshed) {
+                throw new IOException("the last refresh did not complete; refresh again");
+            }
+            FrozenView frozen = snapshots.acquire(view, reads.drops());
+            try {
+                return open.apply(frozen);
+            } catch (RuntimeException | Error e) {
+                boolean unused = snapshots.release(frozen);
+                throw e;
+            }
+        } finally {
+            snapshots.lock.unlock();
+        }
     }
 
     private void loadFailed(Throwable failure) {
@@ -342,6 +380,7 @@ public final class SecondaryStore {
 
     @GuardedBy("refreshLock")
     private boolean apply(IncrementalRefresh refresh, Manifest manifest) {
+        refresh.preserveSnapshots();
         long before = view.version();
         RetentionState retention = manifest.retention();
         long mergedAway = retention == null ? completeFrom : retention.from();
@@ -361,12 +400,8 @@ public final class SecondaryStore {
         view = next;
 
         halfRefreshed = false;
-        previous.closeHints();
-        List<Mapping> unused = previous.mappingsWithout(next);
-        reclaimer.retire(() -> {
-            unused.forEach(Mapping::release);
-            previous.freeKeydir();
-        });
+        snapshots.outdate();
+        previous.retire(next, snapshots, reclaimer::retire);
         return true;
     }
 
@@ -510,6 +545,7 @@ public final class SecondaryStore {
             if (!closed) {
                 closed = true;
                 reads.close();
+                snapshots.close();
                 view.closeHints();
                 events.close();
                 if (reclaimer.close()) {

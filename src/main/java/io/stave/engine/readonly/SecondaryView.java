@@ -13,6 +13,7 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * The state that a read-only store exposes, which is the writer's state as of some fsync. It consists of the sealed
@@ -83,7 +84,6 @@ record SecondaryView(
         memory.close();
     }
 
-    /** Range scans that still use the hints restart with the current view. */
     void closeHints() {
         segments.all().forEach(segment -> segment.hint().close());
     }
@@ -93,10 +93,20 @@ record SecondaryView(
         return segments.list().stream().map(Segment::mapping).toList();
     }
 
-    /** The mappings that {@code next} does not use. */
-    List<Mapping> mappingsWithout(SecondaryView next) {
+    /** Frees what {@code next} does not use, once snapshots and reads have ended. */
+    void retire(SecondaryView next, FrozenViews snapshots, Consumer<Runnable> afterReads) {
         Set<Mapping> used = Collections.newSetFromMap(new IdentityHashMap<>());
         used.addAll(next.mappings());
-        return mappings().stream().filter(mapping -> !used.contains(mapping)).toList();
+        for (Segment segment : segments.list()) {
+            Mapping mapping = segment.mapping();
+            boolean unused = !used.contains(mapping);
+            snapshots.afterUse(segment, () -> {
+                segment.hint().close();
+                if (unused) {
+                    afterReads.accept(mapping::release);
+                }
+            });
+        }
+        snapshots.afterUse(keydir(), () -> afterReads.accept(this::freeKeydir));
     }
 }

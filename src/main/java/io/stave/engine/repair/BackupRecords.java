@@ -111,8 +111,13 @@ final class BackupRecords {
     /** A rebuild does not know the sequences of a damaged segment. */
     private Gap gap(ListedSegment segment) throws IOException {
         Manifest manifest = plan.manifest();
-        if (!segment.isSealed()) {
-            return new Gap(segment.minSequence(), manifest.sequenceCeiling(), plan.rebuild() == null);
+        if (!segment.isSealed() && plan.rebuild() == null) {
+            // It was created in advance. Merges may have dropped the deletes of the segment that was active then.
+            long sealed =
+                    Math.max(manifest.lastSealedSequence(), manifest.history().last());
+            return new Gap(Math.max(segment.minSequence(), sealed + 1), manifest.sequenceCeiling(), true);
+        } else if (!segment.isSealed()) {
+            return new Gap(segment.minSequence(), manifest.sequenceCeiling(), false);
         } else if (plan.rebuild() != null) {
             return new Gap(Math.max(1, baseSequence(segment)), manifest.sequenceCeiling(), false);
         }

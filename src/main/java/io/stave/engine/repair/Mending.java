@@ -6,6 +6,7 @@ import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.io.FileHeader;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -53,11 +54,22 @@ final class Mending {
         List<Copy> absent = SegmentCopies.ofAbsent(files, plan, generations);
         absent.forEach(files::replace);
         try {
-            return absent.isEmpty() ? plan : inspection.plan(files);
+            return absent.isEmpty() ? plan : warnIfMayBeMerged(inspection.plan(files), files, absent);
         } catch (CorruptionException e) {
             absent.forEach(files::remove); // the store was rolled back, and has gone another way
             return plan;
         }
+    }
+
+    /** Only {@code MERGED} tells a lost segment from one that a merge has removed together with its tombstones. */
+    private static RepairPlan warnIfMayBeMerged(RepairPlan plan, MendedFiles files, List<Copy> absent)
+            throws IOException {
+        Rebuild rebuild = plan.rebuild();
+        if (rebuild == null || SegmentDiscovery.of(files).withNewestList().merged() != null) {
+            return plan;
+        }
+        String names = StoreFiles.describe(absent.stream().map(Copy::file).toList());
+        return plan.with(rebuild.withWarning(Rebuild.MAY_BE_MERGED + names), plan.unconfirmed());
     }
 
     private static void findBlobs(

@@ -1,6 +1,7 @@
 package io.stave.engine.repair;
 
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The part of a repair plan that replaces the MANIFEST.
@@ -19,6 +20,15 @@ public record Rebuild(
         int missingSegments,
         List<String> unreadable,
         List<String> warnings) {
+
+    /** The start of a warning, which goes on with file names. */
+    public static final String MAY_BE_MERGED =
+            "deleted or expired keys are back if a merge had removed these segments, which come from a backup: ";
+
+    Rebuild withWarning(String warning) {
+        List<String> all = Stream.concat(warnings.stream(), Stream.of(warning)).toList();
+        return new Rebuild(reason, leftovers, undecided, missingSegments, unreadable, all);
+    }
 
     /** A segment that is not part of the store, and why. */
     public record Leftover(String file, String reason) {}

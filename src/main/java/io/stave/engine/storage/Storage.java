@@ -1,7 +1,5 @@
 package io.stave.engine.storage;
 
-import io.stave.engine.io.NoSpaceException;
-import io.stave.engine.disk.DiskLimit;
 import io.stave.Keydir;
 import io.stave.KeydirUnavailableException;
 import io.stave.Options;
@@ -12,12 +10,14 @@ import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.common.Worker;
+import io.stave.engine.disk.DiskLimit;
 import io.stave.engine.disk.DiskSpace;
 import io.stave.engine.disk.Reserve;
 import io.stave.engine.disk.SegmentSizing;
 import io.stave.engine.format.compression.ZstdLibrary;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.lock.Leadership;
@@ -99,11 +99,7 @@ public final class Storage {
      * @param oldestUpload uploads from before this time, in epoch milliseconds, have expired
      */
     public Storage(
-            StoreDirectory volume,
-            Options options,
-            EventDispatcher events,
-            EngineSettings settings,
-            long oldestUpload)
+            StoreDirectory volume, Options options, EventDispatcher events, EngineSettings settings, long oldestUpload)
             throws IOException {
         this.limit = new DiskLimit(volume, options.maxDiskBytes());
         this.directory = limit.directory();

@@ -9,6 +9,7 @@ import io.stave.internal.Bounds;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import org.agrona.collections.LongArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +26,9 @@ public record BatchWrites(
         /** Writes a blob and returns its encoded reference, or returns null if the value belongs in its record. */
         @Nullable
         ByteBuffer stage(ByteBuffer value);
+
+        /** Announces that the same values follow again, so that their blobs are reused. */
+        default void rewind() {}
     }
 
     /** Returns a request that only evaluates the conditions of a batch. */
@@ -50,14 +54,16 @@ public record BatchWrites(
     }
 
     void addTo(RequestContent request) {
+        largeValues.rewind();
         source.forEach(new Batch.Visitor() {
             private boolean silent;
+            private @Nullable LongArrayList keptExpiries;
+            private int kept;
 
             @Override
             public void dropRange(ByteBuffer from, @Nullable ByteBuffer to) {
                 silent = request.dropped().isEmpty() ? drops.admit() : silent;
-                request.add(
-                        Write.drop(new Bounds(copy(from), to == null ? null : copy(to), false), silent, durability));
+                request.add(Write.drop(bounds(from, to), silent, durability));
             }
 
             @Override
@@ -69,8 +75,15 @@ public record BatchWrites(
                         store.reads.fingerprint(bytes),
                         value,
                         reference,
-                        store.clock.expiry(options, now),
+                        options.keepExpiry() ? nextKeptExpiry() : store.clock.expiry(options, now),
                         durability));
+            }
+
+            private long nextKeptExpiry() {
+                if (keptExpiries == null) {
+                    keptExpiries = request.keptExpiries(store).resolve(source, now);
+                }
+                return keptExpiries.getLong(kept++);
             }
 
             @Override
@@ -87,9 +100,13 @@ public record BatchWrites(
         });
     }
 
-    private static byte[] copy(ByteBuffer bound) {
-        byte[] copy = new byte[bound.remaining()];
-        bound.get(copy);
+    static Bounds bounds(ByteBuffer from, @Nullable ByteBuffer to) {
+        return new Bounds(copy(from), to == null ? null : copy(to), false);
+    }
+
+    static byte[] copy(ByteBuffer bytes) {
+        byte[] copy = new byte[bytes.remaining()];
+        bytes.get(bytes.position(), copy);
         return copy;
     }
 }

@@ -140,6 +140,33 @@ final class Conditions {
         return matches(write, observed == null || expired ? 0 : observed.version()) ? Decision.APPLY : Decision.REFUSE;
     }
 
+    /** Returns whether an assumed expiry is right. If not, corrects it or requests a read. Called under the lock. */
+    @SuppressWarnings("GuardedBy") // as above
+    boolean confirm(KeptExpiries.Assumption assumed, GroupQueue groups) {
+        assert lock.isHeldByCurrentThread();
+        Write key = assumed.lookup;
+        WriteGroup pending = groups.find(key.high, key.low);
+        long expiry;
+        if (groups.findDrop(key.high, key.low, key.key) != null) {
+            expiry = KeptExpiries.ABSENT;
+        } else if (pending != null) {
+            int i = pending.records.find(key.high, key.low);
+            expiry = pending.records.isPut(i) ? pending.records.expiry(i) : KeptExpiries.ABSENT;
+        } else if (!reads.findVisible(key.high, key.low, key.key, found)) {
+            expiry = KeptExpiries.ABSENT;
+        } else if ((found.flags & Location.EXPIRY) == 0) {
+            expiry = RecordFormat.NO_EXPIRY;
+        } else if (key.observed != null && key.observed.isAt(found)) {
+            expiry = key.observed.expiry();
+        } else {
+            key.toRead = true;
+            return false;
+        }
+        long before = assumed.expiry;
+        assumed.expiry = expired(expiry) ? KeptExpiries.ABSENT : expiry;
+        return assumed.expiry == before;
+    }
+
     private Decision evaluatePending(Write write, WriteGroup group) {
         GroupRecords records = group.records;
         int i = records.find(write.high, write.low);

@@ -58,6 +58,7 @@ final class Outcome {
                 failedCondition = i;
             }
         }
+        again = again || (applied() && !content.confirmExpiries(decisions, groups));
         if (reads != null && !applied()) {
             dependsOn = null;
         }

@@ -3,6 +3,7 @@ package io.stave.engine.write;
 import io.stave.Batch;
 import io.stave.WriteOptions;
 import io.stave.engine.log.GroupRecords;
+import io.stave.engine.storage.Storage;
 import io.stave.internal.Bounds;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -33,6 +34,12 @@ final class RequestContent {
 
     /** Whether the batch has been converted into writes and conditions. */
     private boolean translated;
+
+    /** Null unless a put of the batch keeps its key's expiry. */
+    private @Nullable KeptExpiries kept;
+
+    /** Whether the batch was converted with an expiry that has turned out to be wrong. */
+    private boolean outdated;
 
     // The lengths of all records, of the puts among them, and of their hint entries.
     int recordBytes;
@@ -132,6 +139,16 @@ final class RequestContent {
 
     // ---- before the lock
 
+    /** Forgets the records if they must be encoded again. */
+    void discardIfOutdated() {
+        if (outdated) {
+            freeCopy();
+            copied = null;
+            translated = false;
+            outdated = false;
+        }
+    }
+
     /** Whether it has records, which are not in a buffer of their own. */
     boolean lacksCopy() {
         return copied == null && count > 0;
@@ -162,6 +179,9 @@ final class RequestContent {
         }
         for (int i = 0; i < conditions.size(); i++) {
             decisions.read(conditions.get(i));
+        }
+        if (kept != null) {
+            kept.assumptions().forEach(assumed -> decisions.read(assumed.lookup));
         }
     }
 
@@ -201,7 +221,22 @@ final class RequestContent {
         conditions.add(condition);
     }
 
+    KeptExpiries keptExpiries(Storage store) {
+        kept = kept == null ? new KeptExpiries(store) : kept;
+        return kept;
+    }
+
     // ---- under the lock
+
+    /** Returns false if the request must be prepared again. */
+    boolean confirmExpiries(Conditions decisions, GroupQueue groups) {
+        if (kept != null) {
+            for (KeptExpiries.Assumption assumed : kept.assumptions()) {
+                outdated |= !decisions.confirm(assumed, groups);
+            }
+        }
+        return !outdated;
+    }
 
     void addKeysTo(FreedSpace freed) {
         if (copied != null) {

@@ -166,6 +166,13 @@ public final class Write extends NewRecord {
         return condition;
     }
 
+    /** Creates the state of a lookup whose record is read only on request. */
+    static Write lookup(KeyBytes key, Fingerprint fingerprint) {
+        Write lookup = condition(key, fingerprint, 0, Durability.OS);
+        lookup.toRead = false;
+        return lookup;
+    }
+
     /** Creates a batch condition, which is evaluated like a conditional put but never written. */
     static Write condition(KeyBytes key, Fingerprint fingerprint, long expectedVersion, Durability durability) {
         return new Write(

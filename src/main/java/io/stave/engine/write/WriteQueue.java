@@ -345,6 +345,7 @@ public final class WriteQueue {
 
     /** Does the work that can be done outside the lock, before each attempt to join. */
     private void prepare(WriteRequest request) {
+        request.content.discardIfOutdated();
         space.prepare(request);
         if (request.content.lacksCopy() && request.content.bytes > maxHeapBytes) {
             request.content.copyTo(GroupRecords.offHeap(directory, request.content.bytes));

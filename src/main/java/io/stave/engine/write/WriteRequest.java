@@ -77,6 +77,11 @@ public final class WriteRequest extends Waiter {
         return request;
     }
 
+    /** Creates a request from a batch that stands for a single put. */
+    public static WriteRequest ofPut(BatchWrites put) {
+        return new WriteRequest(new RequestContent(put), put.durability());
+    }
+
     /**
      * Creates a request that writes nothing, gives all earlier writes the given durability, and then runs {@code task}.
      */

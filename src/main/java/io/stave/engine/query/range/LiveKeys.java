@@ -192,7 +192,7 @@ public final class LiveKeys implements RangeSource {
 
     /** The sorted runs, which snapshots share. */
     public SortedKeys sorted() {
-        return cache.sorted;
+        return currentCache().sorted;
     }
 
     @SuppressWarnings("ReferenceEquality") // identity is meant

@@ -13,13 +13,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Iterates in file order over the records of one segment that a snapshot may see. If only keys are needed, it reads the
- * hint for as long as that is usable.
+ * hint for as long as that is usable. It uses file channels, so that a one-off scan does not evict hot data.
  */
-final class SegmentIterator {
+final class SegmentIterator implements SnapshotCursor.Candidates {
 
     private final OpenSnapshot snapshot;
     private final StoreDirectory directory;
-    private final SnapshotPoint.Extent extent;
+    private final SnapshotCursor.Extent extent;
     private boolean useHint;
 
     /** Where to start reading the hint, or to continue in the segment. */
@@ -30,7 +30,11 @@ final class SegmentIterator {
     private @Nullable SegmentWalk records;
 
     SegmentIterator(
-            OpenSnapshot snapshot, StoreDirectory directory, SnapshotPoint.Extent extent, long from, boolean keysOnly) {
+            OpenSnapshot snapshot,
+            StoreDirectory directory,
+            SnapshotCursor.Extent extent,
+            long from,
+            boolean keysOnly) {
         this.snapshot = snapshot;
         this.directory = directory;
         this.extent = extent;
@@ -50,8 +54,8 @@ final class SegmentIterator {
      *
      * @throws io.stave.CorruptionException if a record fails verification; repeated calls throw again
      */
-    @Nullable
-    KeyEntry next() throws IOException {
+    @Override
+    public @Nullable KeyEntry next() throws IOException {
         if (useHint) {
             try {
                 if (hint == null) {
@@ -82,7 +86,8 @@ final class SegmentIterator {
         return opened;
     }
 
-    void close() {
+    @Override
+    public void close() {
         if (records != null) {
             snapshot.giveWalk(records);
         }

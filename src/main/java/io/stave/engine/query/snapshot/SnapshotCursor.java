@@ -19,23 +19,42 @@ import java.util.NoSuchElementException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Scans a snapshot's segments sequentially and returns the records that were live when it was opened. It reads through
- * file channels instead of mappings, so that a one-off scan does not evict hot data.
- *
- * <p>Holds a reference to the snapshot's handle, so that the handle is not reported as leaked while only the cursor is
- * in use.
- */
-final class SnapshotCursor<T> implements Snapshot.Cursor<T> {
+/** Scans a snapshot's segments sequentially and returns the records that were live when it was opened. */
+public final class SnapshotCursor<T> implements Snapshot.Cursor<T> {
 
-    private final SnapshotHandle handle;
-    private final OpenSnapshot snapshot;
-    private final Snapshots snapshots;
-    private final boolean hintIsEnough;
+    /** A segment and its length in the snapshot. */
+    public record Extent(Segment segment, long length) {}
+
+    /** The records of a snapshot, for one cursor. */
+    public interface Source {
+        Snapshot owner();
+
+        void ensureOpen();
+
+        List<Extent> extents();
+
+        Candidates open(Extent extent, long offset);
+
+        boolean isLive(Segment segment, KeyEntry record);
+
+        CorruptionException report(CorruptionException damage);
+    }
+
+    /** The records of one segment, in file order. */
+    public interface Candidates {
+        /** Returns null at the end. */
+        @Nullable
+        KeyEntry next() throws IOException;
+
+        void close();
+    }
+
+    private final Source snapshot;
+    private final long version;
+    private final long time;
     private final Function<KeyEntry, T> shape;
     private final byte[] prefix;
-    private final List<SnapshotPoint.Extent> extents;
-    private final VisibilityCheck visibility;
+    private final List<Extent> extents;
 
     /** The index of the current extent, or the number of extents at the end. */
     private int index;
@@ -43,7 +62,7 @@ final class SnapshotCursor<T> implements Snapshot.Cursor<T> {
     /** The offset at which to continue in that extent. */
     private long offset = SegmentHeader.LENGTH;
 
-    private @Nullable SegmentIterator candidates;
+    private @Nullable Candidates candidates;
 
     /** The next result and its offset, once {@link #hasNext} has found it. */
     private @Nullable T found;
@@ -56,27 +75,14 @@ final class SnapshotCursor<T> implements Snapshot.Cursor<T> {
     private long afterDamage;
     private boolean closed;
 
-    /**
-     * Starts a scan.
-     *
-     * @param hintIsEnough whether results can be built from hint entries alone
-     * @param shape converts a record to a result
-     */
-    SnapshotCursor(
-            SnapshotHandle handle,
-            Snapshots snapshots,
-            boolean hintIsEnough,
-            Function<KeyEntry, T> shape,
-            byte[] prefix,
-            Position from) {
-        this.handle = handle;
-        this.snapshot = handle.snapshot();
-        this.snapshots = snapshots;
-        this.hintIsEnough = hintIsEnough;
+    /** {@code shape} converts a record to a result. */
+    public SnapshotCursor(Source snapshot, Function<KeyEntry, T> shape, byte[] prefix, Position from) {
+        this.snapshot = snapshot;
+        this.version = snapshot.owner().version();
+        this.time = snapshot.owner().time().toEpochMilli();
         this.shape = shape;
         this.prefix = prefix.clone();
-        this.extents = snapshot.point().extents();
-        this.visibility = snapshots.visibility(snapshot);
+        this.extents = snapshot.extents();
         if (!from.equals(Position.START)) {
             seek(from);
         }
@@ -86,12 +92,12 @@ final class SnapshotCursor<T> implements Snapshot.Cursor<T> {
         while (index < extents.size() && extents.get(index).segment().id() != from.segmentId()) {
             index++;
         }
-        if (from.version() != snapshot.point().sequence()
+        if (from.version() != version
                 || index == extents.size()
                 || from.offset() < SegmentHeader.LENGTH
                 || from.offset() > extents.get(index).length()) {
-            throw new IllegalArgumentException("the position " + from + " does not belong to the snapshot of version "
-                    + snapshot.point().sequence());
+            throw new IllegalArgumentException(
+                    "the position " + from + " does not belong to the snapshot of version " + version);
         }
         offset = from.offset();
     }
@@ -102,7 +108,7 @@ final class SnapshotCursor<T> implements Snapshot.Cursor<T> {
         try {
             return found != null || advance();
         } finally {
-            Reference.reachabilityFence(handle);
+            Reference.reachabilityFence(snapshot);
         }
     }
 
@@ -119,12 +125,11 @@ final class SnapshotCursor<T> implements Snapshot.Cursor<T> {
     @Override
     public Position position() {
         ensureOpen();
-        long version = snapshot.point().sequence();
         if (extents.isEmpty()) {
             return Position.START;
         }
         if (index == extents.size()) {
-            SnapshotPoint.Extent last = extents.get(index - 1);
+            Extent last = extents.get(index - 1);
             return new Position(version, last.segment().id(), last.length());
         }
         return new Position(version, extents.get(index).segment().id(), found == null ? offset : foundAt);
@@ -137,7 +142,7 @@ final class SnapshotCursor<T> implements Snapshot.Cursor<T> {
             throw new IllegalStateException("no damage to skip: the previous call did not encounter any");
         }
         long from = offset;
-        SnapshotPoint.Extent extent = extents.get(index);
+        Extent extent = extents.get(index);
         offset = afterDamage != 0 ? afterDamage : extent.segment().hint().recordAfter(from, extent.length());
         damaged = false;
         closeCandidates();
@@ -165,9 +170,9 @@ final class SnapshotCursor<T> implements Snapshot.Cursor<T> {
         damaged = false;
         try {
             while (index < extents.size()) {
-                SnapshotPoint.Extent extent = extents.get(index);
+                Extent extent = extents.get(index);
                 if (candidates == null) {
-                    candidates = new SegmentIterator(snapshot, snapshots.directory(), extent, offset, hintIsEnough);
+                    candidates = snapshot.open(extent, offset);
                 }
                 afterDamage = 0;
                 KeyEntry candidate = candidates.next();
@@ -184,7 +189,7 @@ final class SnapshotCursor<T> implements Snapshot.Cursor<T> {
             snapshot.ensureOpen();
             offset = afterDamage == 0 ? e.offset() : offset;
             damaged = true;
-            throw snapshots.corruption(e);
+            throw snapshot.report(e);
         } catch (ValueTooLargeException | StoreIOException | FormatVersionException e) {
             // The blob of one value cannot be read.
             snapshot.ensureOpen();
@@ -216,16 +221,9 @@ final class SnapshotCursor<T> implements Snapshot.Cursor<T> {
         // Any damage found from here on is in a copy of this record or in its blob, so only it has to be skipped.
         afterDamage = end;
         boolean included = record.isPut()
-                && (record.expiry() == RecordFormat.NO_EXPIRY
-                        || record.expiry() > snapshot.point().time())
+                && (record.expiry() == RecordFormat.NO_EXPIRY || record.expiry() > time)
                 && record.hasPrefix(prefix)
-                && visibility.isLive(
-                        segment.handle(),
-                        (int) offset,
-                        record.sequence(),
-                        record.buffer(),
-                        record.keyPosition(),
-                        record.keyLength());
+                && snapshot.isLive(segment, record);
         if (included) {
             found = shape.apply(record);
             foundAt = offset;
@@ -235,7 +233,7 @@ final class SnapshotCursor<T> implements Snapshot.Cursor<T> {
     }
 
     private void closeCandidates() {
-        SegmentIterator open = candidates;
+        Candidates open = candidates;
         if (open != null) {
             candidates = null;
             open.close();

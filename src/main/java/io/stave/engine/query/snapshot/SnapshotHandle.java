@@ -1,6 +1,7 @@
 package io.stave.engine.query.snapshot;
 
 import io.stave.BlobReader;
+import io.stave.CorruptionException;
 import io.stave.Entry;
 import io.stave.Range;
 import io.stave.Snapshot;
@@ -15,12 +16,15 @@ import io.stave.engine.read.Extent;
 import io.stave.engine.read.ReadAhead;
 import io.stave.engine.read.VersionedValue;
 import io.stave.engine.segments.Drops;
+import io.stave.engine.segments.Segment;
 import io.stave.internal.Bounds;
 import java.lang.ref.Cleaner;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Function;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +39,9 @@ public final class SnapshotHandle implements Snapshot {
     private final Cleanup watch;
     private final Cleaner.Cleanable cleanable;
 
+    /** Set before the application gets the snapshot. */
+    private volatile @Nullable LongFunction<String> tokens;
+
     SnapshotHandle(Snapshots snapshots, OpenSnapshot snapshot, @Nullable Throwable opened) {
         this.snapshots = snapshots;
         this.snapshot = snapshot;
@@ -46,8 +53,10 @@ public final class SnapshotHandle implements Snapshot {
      * Runs the {@link Cleanup} of leaked handles on a JDK thread that starts with the first snapshot. A thread of our
      * own would keep this class and its class loader alive.
      */
-    private static final class LeakDetector {
-        static final Cleaner CLEANER = Cleaner.create();
+    public static final class LeakDetector {
+        public static final Cleaner CLEANER = Cleaner.create();
+
+        private LeakDetector() {}
     }
 
     /** Runs once, on close or when the unclosed handle is collected. Must not refer to the handle. */
@@ -84,6 +93,11 @@ public final class SnapshotHandle implements Snapshot {
                 snapshot.log().warn(leak + "The stack trace shows where it was opened.", opened);
             }
         }
+    }
+
+    public SnapshotHandle withTokens(LongFunction<String> ofVersions) {
+        tokens = ofVersions;
+        return this;
     }
 
     OpenSnapshot snapshot() {
@@ -129,6 +143,13 @@ public final class SnapshotHandle implements Snapshot {
     @Override
     public long version() {
         return snapshot.point().sequence();
+    }
+
+    @Override
+    public String token() {
+        StackGuard.ensureRoom();
+        snapshot.ensureOpen();
+        return Objects.requireNonNull(tokens).apply(version());
     }
 
     @Override
@@ -211,7 +232,53 @@ public final class SnapshotHandle implements Snapshot {
     <T> Cursor<T> cursor(boolean hintIsEnough, Function<KeyEntry, T> shape, byte[] prefix, Position from) {
         StackGuard.ensureRoom();
         snapshot.ensureOpen();
-        return new SnapshotCursor<>(this, snapshots, hintIsEnough, shape, prefix, from);
+        return new SnapshotCursor<>(new Records(hintIsEnough), shape, prefix, from);
+    }
+
+    /** An inner class, so that the handle is not reported as leaked while only a cursor is in use. */
+    private final class Records implements SnapshotCursor.Source {
+        private final VisibilityCheck visibility = snapshots.visibility(snapshot);
+        private final boolean hintIsEnough;
+
+        Records(boolean hintIsEnough) {
+            this.hintIsEnough = hintIsEnough;
+        }
+
+        @Override
+        public Snapshot owner() {
+            return SnapshotHandle.this;
+        }
+
+        @Override
+        public void ensureOpen() {
+            snapshot.ensureOpen();
+        }
+
+        @Override
+        public List<SnapshotCursor.Extent> extents() {
+            return snapshot.point().extents();
+        }
+
+        @Override
+        public SnapshotCursor.Candidates open(SnapshotCursor.Extent extent, long offset) {
+            return new SegmentIterator(snapshot, snapshots.directory(), extent, offset, hintIsEnough);
+        }
+
+        @Override
+        public boolean isLive(Segment segment, KeyEntry record) {
+            return visibility.isLive(
+                    segment.handle(),
+                    (int) record.offset(),
+                    record.sequence(),
+                    record.buffer(),
+                    record.keyPosition(),
+                    record.keyLength());
+        }
+
+        @Override
+        public CorruptionException report(CorruptionException damage) {
+            return snapshots.corruption(damage);
+        }
     }
 
     @Override

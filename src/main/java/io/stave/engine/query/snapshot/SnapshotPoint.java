@@ -3,6 +3,7 @@ package io.stave.engine.query.snapshot;
 import io.stave.Entry;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.query.snapshot.SnapshotCursor.Extent;
 import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.Overlay;
 import io.stave.engine.segments.Segment;
@@ -29,9 +30,6 @@ record SnapshotPoint(
         boolean partlyPublished,
         @Nullable Overlay overlay,
         Drops drops) {
-
-    /** A segment and its length in the snapshot. */
-    record Extent(Segment segment, long length) {}
 
     /** An upper bound on the sequences in the snapshot. */
     long sequence() {
