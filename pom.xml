@@ -191,7 +191,7 @@
             **/KeydirCrashStatesTest, **/FingerprintCollisionsTest</excludes>
         </configuration>
       </plugin>
-      <!-- The OSGi headers of the library's jar. The excluded imports are those of the command line. -->
+      <!-- The OSGi headers of the library's jar. The excluded imports are those of the command line and the crash test kit. -->
       <plugin>
         <groupId>biz.aQute.bnd</groupId>
         <artifactId>bnd-maven-plugin</artifactId>
@@ -206,7 +206,8 @@
               <manifestPath>${project.build.directory}/bundle/MANIFEST.MF</manifestPath>
               <bnd><![CDATA[
                 Bundle-SymbolicName: io.stave
-                Import-Package: org.agrona.*;version=!, !io.stave.*, !picocli.*, !com.fasterxml.*, !tools.jackson.*, *;resolution:=optional
+                Import-Package: org.agrona.*, io.micrometer.*;version="[1.15,2)";resolution:=optional, \
+                  !io.stave.*, !picocli.*, !org.jboss.byteman.*, *;resolution:=optional
                 -exportcontents: io.stave, io.stave.backup, io.stave.cache, io.stave.metrics, io.stave.spring
                 -noextraheaders: true
                 -noimportjava: true

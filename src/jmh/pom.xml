@@ -112,6 +112,11 @@
       </exclusions>
     </dependency>
     <dependency>
+      <groupId>com.squareup.tape2</groupId>
+      <artifactId>tape</artifactId>
+      <version>2.0.0-beta1</version>
+    </dependency>
+    <dependency>
       <groupId>org.mapdb</groupId>
       <artifactId>mapdb</artifactId>
       <version>3.1.0</version>

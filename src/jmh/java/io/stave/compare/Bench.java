@@ -25,6 +25,7 @@ public final class Bench {
             ./bench cluster [TURNS]           a three-node cluster against etcd; needs etcd and h2load: ten minutes
             ./bench changes [TURNS [DIVISOR]] the change feed against etcd: five minutes; DIVISOR scales it down
             ./bench queue [TURNS]             eight workers on one job queue against one worker: two minutes
+            ./bench collections [options]     the queue against Tape, and the map against MapDB and MVStore: 10 minutes
             ./bench applications [options]    counters, a job queue and indexed orders against SQLite: 8 minutes;
                                               3 minutes with --rounds=1; --keys= is the number of orders and counters
             ./bench first-minute [options]    pages of orders after a restart against SQLite, with a chart: 7 minutes
@@ -72,6 +73,7 @@ public final class Bench {
                 case "server" -> ServerBench.run(rest);
                 case "cluster" -> ClusterBench.run(rest);
                 case "changes" -> ChangesBench.run(rest);
+                case "collections" -> CollectionsBench.run(Arguments.applications(rest));
                 case "queue" -> QueueBench.run(rest);
                 case "applications" -> ApplicationBench.run(Arguments.applications(rest));
                 case "first-minute" -> ApplicationBench.runFirstMinute(Arguments.applications(rest));

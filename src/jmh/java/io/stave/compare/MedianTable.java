@@ -33,7 +33,12 @@ final class MedianTable {
         for (Row row : rows) {
             System.out.print("| " + row.title + " |");
             for (String column : columns) {
-                Spread spread = Spread.of(results.get(new Cell(column, row.result)));
+                List<Double> values = results.get(new Cell(column, row.result));
+                if (values == null) {
+                    System.out.print(" – |");
+                    continue;
+                }
+                Spread spread = Spread.of(values);
                 String range = spread.count() > 1 ? " (" + row.number + "–" + row.number + ")" : "";
                 String format = " " + row.number + row.unit + range + " |";
                 System.out.printf(Locale.ROOT, format, spread.median(), spread.min(), spread.max());

@@ -200,6 +200,7 @@ final class PageText {
                 ./bench cold                 # print the table of the cold page cache
                 ./bench hot-set              # print the table of hot keys (needs root)
                 ./bench hit-ratio            # print the table of hit ratios
+                ./bench collections          # print the tables of maps and queues
                 ./bench backup               # print the table of backups and restores
                 ./bench report               # write the pages again from performance/results.json
                 ./bench                      # list the other commands, for more stores, workloads and sizes
