@@ -111,6 +111,16 @@ final class Codecs {
     private static final class Text implements Codec<String> {
         @Override
         public byte[] encode(String value) {
+            for (int i = 0; i < value.length(); i++) {
+                if (Character.isSurrogate(value.charAt(i))) {
+                    return encodeStrictly(value);
+                }
+            }
+            return value.getBytes(UTF_8);
+        }
+
+        /** Much slower than {@code getBytes}, which replaces an unpaired surrogate. */
+        private static byte[] encodeStrictly(String value) {
             try {
                 ByteBuffer bytes = UTF_8.newEncoder().encode(CharBuffer.wrap(value));
                 byte[] exact = new byte[bytes.remaining()];
@@ -123,6 +133,12 @@ final class Codecs {
 
         @Override
         public String decode(byte[] bytes) {
+            String text = new String(bytes, UTF_8);
+            return text.indexOf('\uFFFD') < 0 ? text : decodeStrictly(bytes);
+        }
+
+        /** Tells a replacement character that was stored from one that stands for malformed bytes. */
+        private static String decodeStrictly(byte[] bytes) {
             try {
                 return UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
             } catch (CharacterCodingException e) {

@@ -1,5 +1,6 @@
 package io.stave.engine.query.secondary;
 
+import io.stave.engine.read.Extent;
 import io.stave.BlobReader;
 import io.stave.CorruptionException;
 import io.stave.Entry;
@@ -145,9 +146,9 @@ public final class ReaderSnapshot implements Snapshot {
         List<byte @Nullable []> values = new ArrayList<>(all.size());
         ReadAhead.Window window = reads.ahead().over(all, reads.ahead()::fetch);
         for (int i = 0; i < all.size(); i++) {
-            values.add(reads.points().get(KeyBytes.of(all.get(i)), window.advanceTo(i)));
+            Extent ahead = window.advanceTo(i);
+            values.add(read(all.get(i), (points, key) -> points.get(key, ahead)));
         }
-        Reference.reachabilityFence(this);
         return values;
     }
 
