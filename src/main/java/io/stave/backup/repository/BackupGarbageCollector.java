@@ -22,6 +22,9 @@ final class BackupGarbageCollector {
 
     private static final Logger LOG = System.getLogger("io.stave");
 
+    /** The targets whose failed cleanup this process has reported. */
+    private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
+
     private final Repository repository;
     private final BackupTarget target;
     private final boolean full;
@@ -102,7 +105,10 @@ final class BackupGarbageCollector {
             target.clean();
         } catch (BackupException e) {
             // Not all servers support this and not all credentials allow it. The leftovers only cost space.
-            LOG.log(Level.DEBUG, "cannot clean up incomplete uploads", e);
+            LOG.log(
+                    WARNED.add(target.toString()) ? Level.WARNING : Level.DEBUG,
+                    "cannot remove the parts of interrupted uploads, which therefore keep taking space: "
+                            + e.getMessage());
         }
     }
 

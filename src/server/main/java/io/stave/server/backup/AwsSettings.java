@@ -20,6 +20,7 @@ import software.amazon.awssdk.auth.credentials.ProfileCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.SystemPropertyCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.WebIdentityTokenFileCredentialsProvider;
 import software.amazon.awssdk.awscore.endpoint.AwsClientEndpointProvider;
+import software.amazon.awssdk.core.SdkSystemSetting;
 import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.profiles.ProfileFileLocation;
@@ -161,8 +162,19 @@ final class AwsSettings {
                 .build();
     }
 
-    /** {@return a message suffix that explains why the profile files yield no credentials} */
-    String missingCredentialsHint() {
+    /** {@return the reason or the remedy, for a message} */
+    String whyNoCredentials() {
+        if (SdkSystemSetting.AWS_WEB_IDENTITY_TOKEN_FILE.getStringValue().isPresent()) {
+            try (WebIdentityTokenFileCredentialsProvider provider = WebIdentityTokenFileCredentialsProvider.create()) {
+                Object unused = provider.resolveCredentials();
+            } catch (RuntimeException e) {
+                return "the web identity in AWS_WEB_IDENTITY_TOKEN_FILE provides none: " + e.getMessage();
+            }
+        }
+        return "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or put them in ~/.aws/credentials" + whyNotInFiles();
+    }
+
+    private String whyNotInFiles() {
         if (files().profile(profile).isEmpty()) {
             return files().profiles().isEmpty() ? "" : "; ~/.aws has no profile '" + profile + "'";
         }

@@ -39,7 +39,7 @@ record S3Address(
     private static final Set<String> PARAMETERS = Set.of("endpoint", "region", "path-style", "credentials");
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration SOCKET_TIMEOUT = Duration.ofSeconds(20);
-    private static final int ATTEMPTS = 4;
+    static final int ATTEMPTS = 4;
 
     static S3Address parse(String address) {
         try {

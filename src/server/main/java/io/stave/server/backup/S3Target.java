@@ -25,6 +25,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
+import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
 import software.amazon.awssdk.awscore.AwsResponse;
 import software.amazon.awssdk.core.ResponseInputStream;
@@ -38,6 +39,7 @@ import software.amazon.awssdk.services.s3.model.GetObjectRequest;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.ListMultipartUploadsResponse;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
+import software.amazon.awssdk.services.s3.model.MultipartUpload;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /**
@@ -55,6 +57,9 @@ final class S3Target implements BackupTarget {
     private static final int MIN_BYTES_PER_SECOND = 100_000;
 
     private static final Duration BASE_TIMEOUT = Duration.ofSeconds(15);
+
+    /** More than the SDK's pauses between the attempts of one request, which double from at most a second. */
+    private static final Duration MAX_BACKOFF = Duration.ofSeconds(10);
 
     /** The base timeout for assembling a multipart upload. It grows with the file size. */
     private static final Duration COMPLETION_TIMEOUT = Duration.ofMinutes(1);
@@ -81,11 +86,19 @@ final class S3Target implements BackupTarget {
 
     /** The timeouts of a request that transfers this many bytes. */
     private static AwsRequestOverrideConfiguration timeoutsFor(long bytes) {
-        Duration once = BASE_TIMEOUT.plusSeconds(bytes / MIN_BYTES_PER_SECOND);
         return AwsRequestOverrideConfiguration.builder()
-                .apiCallAttemptTimeout(once)
-                .apiCallTimeout(once.multipliedBy(2))
+                .apiCallAttemptTimeout(attemptTimeout(bytes))
+                .apiCallTimeout(maxDuration(bytes))
                 .build();
+    }
+
+    private static Duration attemptTimeout(long bytes) {
+        return BASE_TIMEOUT.plusSeconds(bytes / MIN_BYTES_PER_SECOND);
+    }
+
+    /** How long such a request takes if all its attempts time out. */
+    static Duration maxDuration(long bytes) {
+        return attemptTimeout(bytes).multipliedBy(S3Address.ATTEMPTS).plus(MAX_BACKOFF);
     }
 
     private String key(String name) {
@@ -102,45 +115,50 @@ final class S3Target implements BackupTarget {
 
     @Override
     public List<Item> list(String prefix) {
-        return call(() -> {
-            List<Item> items = new ArrayList<>();
-            Set<String> tokens = new HashSet<>();
-            String next = null;
-            boolean more = true;
-            while (more) {
-                String from = next;
-                ListObjectsV2Response page = client.listObjectsV2(request -> request.bucket(address.bucket())
-                        .prefix(key(prefix))
-                        .continuationToken(from)
-                        .overrideConfiguration(timeoutsFor(0)));
-                Instant now = now(page);
-                page.contents()
-                        .forEach(object -> items.add(new Item(
-                                object.key().substring(address.prefix().length()),
-                                object.size(),
-                                Duration.between(object.lastModified(), now))));
-                next = page.nextContinuationToken();
-                // Only this flag is reliable: some servers send an empty token with the last page.
-                more = Boolean.TRUE.equals(page.isTruncated());
-                if (more && (next == null || next.isEmpty() || !tokens.add(next))) {
-                    throw new BackupException(
-                            Reason.UNREACHABLE,
-                            this + " cannot be listed completely: the server truncates the listing after "
-                                    + items.size() + " files without a usable continuation token");
-                }
+        return list(prefix, null);
+    }
+
+    /**
+     * Stops at the first page that has an item if {@code maxKeys} is given. Even an empty page may have a successor.
+     */
+    private List<Item> list(String prefix, @Nullable Integer maxKeys) {
+        List<Item> items = new ArrayList<>();
+        Set<String> tokens = new HashSet<>();
+        String next = null;
+        while (true) {
+            String from = next;
+            ListObjectsV2Response page = call(() -> client.listObjectsV2(request -> request.bucket(address.bucket())
+                    .prefix(key(prefix))
+                    .maxKeys(maxKeys)
+                    .continuationToken(from)
+                    .overrideConfiguration(timeoutsFor(0))));
+            Instant now = now(page);
+            page.contents()
+                    .forEach(object -> items.add(new Item(
+                            object.key().substring(address.prefix().length()),
+                            object.size(),
+                            Duration.between(object.lastModified(), now))));
+            // Only this flag is reliable: some servers send an empty token with the last page.
+            if (!Boolean.TRUE.equals(page.isTruncated()) || (maxKeys != null && !items.isEmpty())) {
+                return items;
             }
-            return items;
-        });
+            next = page.nextContinuationToken();
+            if (next == null || next.isEmpty() || !tokens.add(next)) {
+                throw truncated(items.size() + " files");
+            }
+        }
+    }
+
+    private BackupException truncated(String listed) {
+        return new BackupException(
+                Reason.UNREACHABLE,
+                this + " cannot be listed completely: the server truncates the listing after " + listed
+                        + " without a usable continuation token");
     }
 
     @Override
     public boolean isEmpty() {
-        return call(() -> client.listObjectsV2(request -> request.bucket(address.bucket())
-                        .prefix(address.prefix())
-                        .maxKeys(1)
-                        .overrideConfiguration(timeoutsFor(0))))
-                .contents()
-                .isEmpty();
+        return list("", 1).isEmpty();
     }
 
     @Override
@@ -299,15 +317,37 @@ final class S3Target implements BackupTarget {
 
     @Override
     public void clean() {
-        ListMultipartUploadsResponse begun = call(() -> client.listMultipartUploads(request ->
-                request.bucket(address.bucket()).prefix(address.prefix()).overrideConfiguration(timeoutsFor(0))));
-        Instant old = now(begun).minus(Repository.GRACE_PERIOD);
-        begun.uploads().stream()
-                .filter(upload -> upload.initiated().isBefore(old))
-                .forEach(upload -> call(() -> client.abortMultipartUpload(request -> request.bucket(address.bucket())
-                        .key(upload.key())
-                        .uploadId(upload.uploadId())
-                        .overrideConfiguration(timeoutsFor(0)))));
+        Set<String> markers = new HashSet<>();
+        int listed = 0;
+        for (ListMultipartUploadsResponse page = uploadsAfter(null, null); ; ) {
+            Instant old = now(page).minus(Repository.GRACE_PERIOD);
+            listed += page.uploads().size();
+            page.uploads().stream()
+                    .filter(upload -> upload.initiated().isBefore(old))
+                    .forEach(this::abort);
+            if (!Boolean.TRUE.equals(page.isTruncated())) {
+                return;
+            }
+            if (page.nextKeyMarker() == null || !markers.add(page.nextKeyMarker() + " " + page.nextUploadIdMarker())) {
+                throw truncated(listed + " uploads");
+            }
+            page = uploadsAfter(page.nextKeyMarker(), page.nextUploadIdMarker());
+        }
+    }
+
+    private ListMultipartUploadsResponse uploadsAfter(@Nullable String key, @Nullable String upload) {
+        return call(() -> client.listMultipartUploads(request -> request.bucket(address.bucket())
+                .prefix(address.prefix())
+                .keyMarker(key)
+                .uploadIdMarker(upload)
+                .overrideConfiguration(timeoutsFor(0))));
+    }
+
+    private void abort(MultipartUpload upload) {
+        var unused = call(() -> client.abortMultipartUpload(request -> request.bucket(address.bucket())
+                .key(upload.key())
+                .uploadId(upload.uploadId())
+                .overrideConfiguration(timeoutsFor(0))));
     }
 
     private <T> T call(Supplier<T> request) {
@@ -327,9 +367,8 @@ final class S3Target implements BackupTarget {
             throw unknown
                     ? new BackupException(
                             Reason.REFUSED,
-                            "there are no credentials for " + this + ": set AWS_ACCESS_KEY_ID and "
-                                    + "AWS_SECRET_ACCESS_KEY, or put them in ~/.aws/credentials"
-                                    + new AwsSettings(System.getenv()).missingCredentialsHint(),
+                            "there are no credentials for " + this + ": "
+                                    + new AwsSettings(System.getenv()).whyNoCredentials(),
                             e)
                     : new BackupException(
                             Reason.UNREACHABLE,
@@ -373,7 +412,8 @@ final class S3Target implements BackupTarget {
             return new BackupException(
                     Reason.REFUSED,
                     this + " refuses the request" + reported
-                            + ": the credentials are wrong, or lack permission. They must be allowed to list, get, put and delete objects",
+                            + ": the credentials are wrong, or lack permission. They need s3:ListBucket, s3:GetObject,"
+                            + " s3:PutObject, s3:DeleteObject, s3:ListBucketMultipartUploads and s3:AbortMultipartUpload",
                     e);
         }
         String detail =

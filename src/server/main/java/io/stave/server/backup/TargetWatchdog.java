@@ -16,7 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class TargetWatchdog {
 
-    /** Longer than any request takes, even if all attempts but the last time out. */
+    /** A request to S3 gets this in addition to the time of all its attempts. */
     private static final Duration BASE_TIMEOUT = Duration.ofSeconds(40);
 
     /** A listing may have thousands of pages. */
@@ -81,7 +81,10 @@ final class TargetWatchdog {
         }
 
         private Request request(String what, String name, long bytes) {
-            return new Request(what + " " + target + "/" + name, Duration.ofSeconds(bytes / MIN_BYTES_PER_SECOND));
+            Duration more = target instanceof S3Target
+                    ? S3Target.maxDuration(bytes)
+                    : Duration.ofSeconds(bytes / MIN_BYTES_PER_SECOND);
+            return new Request(what + " " + target + "/" + name, more);
         }
 
         @Override

@@ -22,12 +22,15 @@ import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -254,6 +257,73 @@ class S3BackupTest extends DamagedBackupContract {
                     Reason.UNREACHABLE,
                     assertThrows(BackupException.class, () -> restored(id), wrong)
                             .reason());
+        }
+    }
+
+    @Test
+    void emptyPageThatIsTruncatedDoesNotMeanAnEmptyTarget() throws IOException {
+        var unused = backUp(node());
+        AtomicInteger pages = new AtomicInteger();
+        server.list = response -> pages.getAndIncrement() > 0
+                ? response
+                : "<ListBucketResult><IsTruncated>true</IsTruncated>"
+                        + "<NextContinuationToken>a</NextContinuationToken></ListBucketResult>";
+        try (S3Target target = S3Target.of(address())) {
+            assertFalse(target.isEmpty());
+        }
+        assertEquals(2, pages.get());
+    }
+
+    @Test
+    void cleanupAbortsTheUploadsOfEveryPage() {
+        for (int i = 0; i < 25; i++) {
+            server.abandonUpload();
+        }
+        try (S3Target target = S3Target.of(address())) {
+            target.clean();
+        }
+        assertEquals(0, server.incompleteUploads());
+    }
+
+    @Test
+    void missingPermissionForTheCleanupIsReportedOnce() throws IOException {
+        server.fault = request -> request.startsWith("GET") && request.contains("uploads") ? 403 : 0;
+        String address = address().replace("/prefix", "/without-cleanup");
+        List<String> warnings = new ArrayList<>();
+        Logger log = Logger.getLogger("io.stave");
+        Level before = log.getLevel();
+        log.setLevel(Level.WARNING); // other tests may have silenced it
+        log.setFilter(message -> !warnings.add(message.getMessage()));
+        try (Repository repository = Repositories.open(address, true)) {
+            repository.collectGarbage();
+            repository.collectGarbage();
+        } finally {
+            log.setFilter(null);
+            log.setLevel(before);
+        }
+        warnings.removeIf(warning -> !warning.contains("s3:ListBucketMultipartUploads"));
+        assertEquals(1, warnings.size());
+    }
+
+    /** The token file is read before any request is sent. */
+    @Test
+    void failingWebIdentityIsNamedWithItsReason() throws IOException {
+        aws("", new byte[0]);
+        Path token = directory.resolve("token");
+        Map<String, String> identity = Map.of(
+                "aws.webIdentityTokenFile",
+                token.toString(),
+                "aws.roleArn",
+                "arn:aws:iam::1:role/backups",
+                "aws.endpointUrlSts",
+                address().replaceFirst(".*endpoint=", ""));
+        identity.forEach(System::setProperty);
+        try {
+            String message = assertThrows(BackupException.class, () -> Repositories.open(address(), true))
+                    .getMessage();
+            assertTrue(message.contains("web identity") && message.contains(token.toString()), message);
+        } finally {
+            identity.keySet().forEach(System::clearProperty);
         }
     }
 

@@ -170,7 +170,7 @@ public final class S3Server implements AutoCloseable {
         switch (exchange.getRequestMethod()) {
             case "GET" -> {
                 if (key.isEmpty()) {
-                    send(exchange, 200, query.containsKey("uploads") ? listUploads() : list.apply(list(query)));
+                    send(exchange, 200, query.containsKey("uploads") ? listUploads(query) : list.apply(list(query)));
                 } else {
                     get(exchange, file(key));
                 }
@@ -263,11 +263,32 @@ public final class S3Server implements AutoCloseable {
         }
     }
 
-    private String listUploads() {
-        return parts.entrySet().stream()
-                .map(upload -> "<Upload><Key>" + upload.getValue().get("key") + "</Key><UploadId>" + upload.getKey()
+    /** Ordered by id alone. */
+    private String listUploads(Map<String, String> query) {
+        String after = query.getOrDefault("upload-id-marker", "");
+        List<String> rest = parts.keySet().stream()
+                .filter(upload -> upload.compareTo(after) > 0)
+                .sorted()
+                .toList();
+        String more = rest.size() <= PAGE
+                ? ""
+                : "<IsTruncated>true</IsTruncated><NextKeyMarker>key</NextKeyMarker><NextUploadIdMarker>"
+                        + rest.get(PAGE - 1) + "</NextUploadIdMarker>";
+        return rest.stream()
+                .limit(PAGE)
+                .map(upload -> "<Upload><Key>" + parts.get(upload).get("key") + "</Key><UploadId>" + upload
                         + "</UploadId><Initiated>2020-01-01T00:00:00Z</Initiated></Upload>")
-                .collect(Collectors.joining("", "<ListMultipartUploadsResult>", "</ListMultipartUploadsResult>"));
+                .collect(
+                        Collectors.joining("", "<ListMultipartUploadsResult>", more + "</ListMultipartUploadsResult>"));
+    }
+
+    /** Adds a multipart upload that was interrupted long ago. */
+    void abandonUpload() {
+        parts.put("upload" + uploads.incrementAndGet(), Map.of("key", "prefix/abandoned"));
+    }
+
+    int incompleteUploads() {
+        return parts.size();
     }
 
     private String list(Map<String, String> query) throws IOException {
