@@ -9,6 +9,8 @@ import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nam
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.util.Endpoint;
 import com.tngtech.archunit.ArchConfiguration;
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
@@ -39,6 +41,14 @@ class ServerArchitectureTest {
                 resideInAPackage("io.stave.engine..")
                         .and(resideOutsideOfPackages("io.stave.engine.io..", "io.stave.engine.spi"))
                         .and(DescribedPredicate.not(nameStartingWith(RecordChecks.class.getName()))));
+    }
+
+    @Test
+    void onlyTheGroupsAndTheTransportKnowMoreOfJRaftThanItsAddresses() {
+        forbid(
+                resideOutsideOfPackages("io.stave.server.cluster.group", "io.stave.server.cluster.wire"),
+                resideInAPackage("com.alipay..")
+                        .and(DescribedPredicate.not(belongToAnyOf(PeerId.class, Endpoint.class))));
     }
 
     @Test

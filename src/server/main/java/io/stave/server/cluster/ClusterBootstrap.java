@@ -1,12 +1,12 @@
 package io.stave.server.cluster;
 
-import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.Stave;
 import io.stave.engine.io.DurableFiles;
 import io.stave.engine.io.PrivateDirectory;
 import io.stave.server.cluster.group.FeatureVersions;
 import io.stave.server.cluster.group.GroupContext;
+import io.stave.server.cluster.group.GroupMembers;
 import io.stave.server.cluster.group.NodeContext;
 import io.stave.server.cluster.group.RaftLogStore;
 import io.stave.server.cluster.group.RaftMember;
@@ -91,9 +91,7 @@ public final class ClusterBootstrap {
         NodeContext node = NodeContext.of(next, Runnable::run, NodeHost.of(next), Map.of(), "");
         try (RaftLogStore unused = node.log()) {
             RaftMember.bootstrap(
-                    GroupContext.of(GroupContext.HOME, next, self, node, () -> {}),
-                    new Configuration(List.of(self)),
-                    last);
+                    GroupContext.of(GroupContext.HOME, next, self, node, () -> {}), GroupMembers.alone(self), last);
         }
         commit(data, next, new NodeFile(self, List.of(self), "", State.MEMBER));
         Directories.delete(single);

@@ -1,6 +1,5 @@
 package io.stave.server.cluster;
 
-import com.alipay.sofa.jraft.NodeManager;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.stave.BackupException;
@@ -202,7 +201,7 @@ public final class ClusterService implements KeyValueService {
         this.node = NodeContext.of(root, workers, machine, quotas, region, compression);
         this.node.epoch().set(file.epoch());
         listener.serveRaft();
-        NodeManager.getInstance().addAddress(self.getEndpoint());
+        PeerServer.announce(self.getEndpoint());
         try {
             this.shards = new Shards(root, self, node, network, membership::requireNotRemoved, listener::disconnect);
             this.home = shards.home();
@@ -226,7 +225,7 @@ public final class ClusterService implements KeyValueService {
             shards.serve(control);
             NodeDirectory.writeMarker(data(), self); // Earlier releases wrote no marker.
             new MembershipService(authority, control, this::member, membership, controller, shards).serve();
-            listener.registerProcessor(new ShardService(home, shards::local, shards.messenger()));
+            listener.serveBytes(new ShardService(home, shards::local, shards.messenger())::reply);
             listener.registerProcessor(control);
             listen();
         } catch (RuntimeException e) {
@@ -395,8 +394,8 @@ public final class ClusterService implements KeyValueService {
     }
 
     @Override
-    public CompletableFuture<Long> clear(Namespace namespace) {
-        return router.clear(namespace);
+    public CompletableFuture<Boolean> clear(Namespace namespace) {
+        return router.clear(namespace).thenApply(keys -> keys > 0);
     }
 
     @Override
@@ -595,7 +594,7 @@ public final class ClusterService implements KeyValueService {
     }
 
     private void shutdown() {
-        boolean unused = NodeManager.getInstance().removeAddress(self.getEndpoint());
+        PeerServer.withdraw(self.getEndpoint());
         housekeeping.close();
         workers.shutdown();
         network.close();

@@ -106,6 +106,22 @@ public abstract class AbstractReplica extends ReplicaReads implements AutoClosea
         return records;
     }
 
+    /** Writes a batch that drops a namespace, and resets what is known about its keys. Call under the commit lock. */
+    final void storeDrop(Batch drop, Namespace namespace) {
+        batches.writeLock().lock();
+        try {
+            BatchResult unused = store().apply(drop);
+            usage.emptied(namespace);
+            counts.emptied(namespace);
+            ExpiryTracker watched = expiries.get();
+            if (watched != null) {
+                watched.emptied(namespace);
+            }
+        } finally {
+            batches.writeLock().unlock();
+        }
+    }
+
     /**
      * Starts a draft on the latest data.
      *

@@ -6,6 +6,7 @@ import io.stave.Snapshot;
 import io.stave.Stave;
 import io.stave.engine.spi.ExpiryCursor;
 import io.stave.server.service.KeyState.Write;
+import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Value;
 import java.util.ArrayList;
@@ -59,6 +60,9 @@ final class ExpiryTracker {
     /** The keys written during the current scan step, for which the scan may return stale values. */
     private @Nullable Set<NamespacedKey> written;
 
+    /** The same for the namespaces that were emptied. */
+    private final Set<Namespace> emptied = new HashSet<>();
+
     /** Where the scan continues, or null if it is complete. Confined to the scanning thread. */
     private byte @Nullable [] from = {};
 
@@ -88,6 +92,14 @@ final class ExpiryTracker {
         }
     }
 
+    /** Forgets the keys of a namespace that has none left. */
+    synchronized void emptied(Namespace namespace) {
+        List.copyOf(next).stream()
+                .filter(expiry -> expiry.key.startsWith(namespace.prefix()))
+                .forEach(this::remove);
+        emptied.add(namespace);
+    }
+
     /**
      * Runs one scan step if needed, and returns whether more remains.
      *
@@ -114,6 +126,7 @@ final class ExpiryTracker {
             horizon = Long.MAX_VALUE;
         }
         written = from == null ? null : new HashSet<>();
+        emptied.clear();
         return from;
     }
 
@@ -147,7 +160,7 @@ final class ExpiryTracker {
 
     private synchronized void endScan(List<Expiry> found) {
         for (Expiry expiry : found) {
-            if (written == null || !written.contains(expiry.key)) {
+            if ((written == null || !written.contains(expiry.key)) && !emptied.contains(expiry.key.namespace())) {
                 note(expiry.key, expiry.time);
             }
         }

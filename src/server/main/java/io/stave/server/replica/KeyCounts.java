@@ -49,6 +49,12 @@ final class KeyCounts {
         estimates.clear();
     }
 
+    /** Forgets the counts of a namespace that has no keys left. Call under the commit lock. */
+    void emptied(Namespace namespace) {
+        tallies.keySet().removeIf(scope -> scope.namespace.equals(namespace));
+        estimates.emptied(namespace);
+    }
+
     /**
      * Returns a count that reflects all committed writes.
      *

@@ -60,6 +60,10 @@ final class KeyEstimates {
         estimates.clear();
     }
 
+    void emptied(Namespace namespace) {
+        estimates.keySet().removeIf(scope -> scope.namespace().equals(namespace));
+    }
+
     /** Records an exact count. Empty namespaces take no memory, since clients can name any number of them. */
     void counted(Scope scope, long keys) {
         estimates.computeIfAbsent(scope, unused -> new Estimate()).keys = keys;

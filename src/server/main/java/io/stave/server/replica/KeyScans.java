@@ -3,6 +3,7 @@ package io.stave.server.replica;
 import io.stave.Batch;
 import io.stave.BatchResult;
 import io.stave.Range;
+import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.server.service.Command;
 import io.stave.server.service.KeyValueService.Item;
@@ -84,7 +85,8 @@ final class KeyScans {
 
     /**
      * Counts a namespace by subtracting all other keys from the store's total, which may include keys that have just
-     * expired. Returns -1 if there are more than {@code limit} before or after it.
+     * expired. Returns -1 if there are more than {@code limit} before or after it, or if the total includes dropped
+     * keys.
      */
     static long countBySubtraction(Stave store, Namespace namespace, long limit) {
         byte[] end = namespace.prefix().clone();
@@ -92,7 +94,8 @@ final class KeyScans {
         long before = count(store.range(null, namespace.prefix()), Slots.ALL, limit);
         long after = before < 0 ? -1 : count(store.range(end, null), Slots.ALL, limit);
         // INFO must not wait for the keydir. An exact count has already done so.
-        return after < 0 ? -1 : store.peekStats().keys() - before - after;
+        Stats stats = store.peekStats();
+        return after < 0 || stats.unfinishedDrops() > 0 ? -1 : stats.keys() - before - after;
     }
 
     /** Deletes all user keys outside these slots, bypassing the log. */

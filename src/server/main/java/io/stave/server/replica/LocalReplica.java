@@ -1,6 +1,8 @@
 package io.stave.server.replica;
 
+import io.stave.Batch;
 import io.stave.Change;
+import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.StoreFullException;
@@ -45,6 +47,9 @@ public final class LocalReplica extends AbstractReplica {
     /** The store's last version when it was opened. */
     private volatile long openedAt;
 
+    /** Whether the store may write tombstones by itself, which take versions, to finish a drop. */
+    private volatile boolean hasDrops;
+
     // Guarded by the commit lock.
     private @Nullable LocalApplyBatch applyBatch;
 
@@ -72,7 +77,9 @@ public final class LocalReplica extends AbstractReplica {
         Stave opened = opener.get();
         try {
             long inherited = ReplicaState.of(opened).inherited();
-            openedAt = opened.peekStats().lastVersion();
+            Stats stats = opened.peekStats();
+            openedAt = stats.lastVersion();
+            hasDrops = stats.unfinishedDrops() > 0;
             versionOffset = inherited;
 
             saveUsage(attach(opened));
@@ -165,10 +172,10 @@ public final class LocalReplica extends AbstractReplica {
     /** {@return the version under which clients know a change of the store} */
     public long version(Change change) {
         long assigned = versionOffset + change.version();
-        if (versionOffset == 0 || change.deleted() || change.version() > openedAt) {
+        if (versionOffset == 0 || change.deleted() || (change.version() > openedAt && !hasDrops)) {
             return assigned;
         }
-        // A record from the cluster has its own version.
+        // A record from the cluster has its own version, and so has one that a tombstone has overtaken.
         Long stored = store.read(
                 change.key(),
                 (value, version) -> version == change.version()
@@ -184,7 +191,7 @@ public final class LocalReplica extends AbstractReplica {
      */
     public Outcome apply(ServiceTransaction transaction, long now) {
         if (applyBatch == null) {
-            if (versionOffset != 0 && nextVersion == 0) {
+            if (versionOffset != 0 && (nextVersion == 0 || hasDrops)) {
                 nextVersion = versionOffset + store.peekStats().lastVersion() + 1;
             }
             applyBatch = new LocalApplyBatch(store, usage, now, nextVersion);
@@ -228,6 +235,20 @@ public final class LocalReplica extends AbstractReplica {
                 done.startAt(nextVersion);
             }
             return store(done, batch -> batch.delete(USAGE.stored()));
+        }
+    }
+
+    /** Deletes all keys of a namespace atomically, in a time that does not depend on their number. */
+    public void drop(Namespace namespace) {
+        // Without the stored usage, a crash before the next batch only costs a recount.
+        Batch drop = new Batch().dropPrefix(namespace.prefix());
+        if (usage.isLimited()) {
+            drop.delete(USAGE.stored());
+        }
+        synchronized (usage) {
+            hasDrops = true;
+            saved = null;
+            storeDrop(drop, namespace);
         }
     }
 

@@ -326,6 +326,18 @@ final class QuotaUsage {
         }
     }
 
+    /** Records that a namespace has no keys left. */
+    synchronized void emptied(Namespace namespace) {
+        for (Counter counter : counters) {
+            if (counter.namespace.equals(namespace)) {
+                generation++;
+                counter.used = UsageTally.EMPTY;
+                counter.surplus = Surplus.NONE;
+                counter.origin.set(Origin.COUNTED);
+            }
+        }
+    }
+
     /** Releases the charge of a write that is rolled back. */
     synchronized void remove(Write write) {
         if (write.charge != null) {

@@ -196,8 +196,11 @@ public interface KeyValueService extends AutoCloseable {
     /** Lists the namespaces that have keys. */
     CompletableFuture<List<Namespace>> namespaces();
 
-    /** Deletes all keys that a namespace holds at the time of the call. */
-    CompletableFuture<Long> clear(Namespace namespace);
+    /**
+     * Deletes all keys that a namespace holds at the time of the call, on a standalone server atomically. Yields false
+     * only if nothing was written.
+     */
+    CompletableFuture<Boolean> clear(Namespace namespace);
 
     /**
      * Creates or updates the checkpoint next to the store: a separate store with every write acknowledged before the

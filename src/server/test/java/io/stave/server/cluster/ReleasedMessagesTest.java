@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
@@ -13,6 +12,7 @@ import io.stave.server.cluster.backup.BackupProtocol;
 import io.stave.server.cluster.backup.BackupProtocol.ShareStatus;
 import io.stave.server.cluster.backup.BackupProtocol.Step;
 import io.stave.server.cluster.control.RecoveryProtocol;
+import io.stave.server.cluster.group.EntryId;
 import io.stave.server.cluster.group.FeatureVersions;
 import io.stave.server.cluster.handoff.HandOffProtocol;
 import io.stave.server.cluster.handoff.HandOffProtocol.Copy;
@@ -200,8 +200,8 @@ class ReleasedMessagesTest {
     @Test
     void quorumRecoveryMessagesKeepTheirWireFormat() throws IOException {
         assertEquals(1, exchange("recover", RecoveryProtocol.RECOVER).nodes().size());
-        LogId last = exchange("begin-epoch", RecoveryProtocol.BEGIN_EPOCH).id();
-        assertTrue(last.getIndex() > last.getTerm());
+        EntryId last = exchange("begin-epoch", RecoveryProtocol.BEGIN_EPOCH).id();
+        assertTrue(last.index() > last.term());
         assertEquals(
                 1, request("begin-epoch", RecoveryProtocol.BEGIN_EPOCH).epoch().number());
         assertEquals(new Empty(), exchange("lead-alone", RecoveryProtocol.LEAD_ALONE));

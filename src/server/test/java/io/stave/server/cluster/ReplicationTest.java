@@ -161,7 +161,7 @@ class ReplicationTest {
         }
         assertEquals(
                 1, OPEN.get(0).count(Namespace.of(test), Consistency.QUORUM).join());
-        assertEquals(1, OPEN.get(1).clear(Namespace.of(test)).join());
+        assertTrue(OPEN.get(1).clear(Namespace.of(test)).join());
         assertNull(text(2, counter));
     }
 

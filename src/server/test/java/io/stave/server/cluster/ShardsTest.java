@@ -216,7 +216,7 @@ class ShardsTest extends TestNodes {
         assertEquals(List.of(Namespace.DEFAULT), nodes.get(0).namespaces().join());
         long count = nodes.get(0).count(Namespace.DEFAULT, Consistency.QUORUM).join();
         assertTrue(count >= 104);
-        assertEquals(count, nodes.get(0).clear(Namespace.DEFAULT).join());
+        assertTrue(nodes.get(0).clear(Namespace.DEFAULT).join());
     }
 
     @Test

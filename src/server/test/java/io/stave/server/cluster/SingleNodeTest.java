@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.Struct;
 import io.stave.server.cluster.control.RecoveryProtocol;
 import io.stave.server.cluster.group.ClusterClock;
+import io.stave.server.cluster.group.EntryId;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.group.ReplicaDigestCheck.Result;
 import io.stave.server.cluster.route.ShardState;
@@ -80,7 +80,7 @@ class SingleNodeTest extends TestNodes {
                 1,
                 List.of(),
                 List.of(),
-                new LogId(),
+                EntryId.NONE,
                 logTime,
                 0,
                 0,
@@ -125,7 +125,7 @@ class SingleNodeTest extends TestNodes {
                     1,
                     List.of(),
                     List.of(),
-                    new LogId(),
+                    EntryId.NONE,
                     1,
                     known + 9_000,
                     slots,

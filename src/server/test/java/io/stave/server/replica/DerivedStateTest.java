@@ -502,6 +502,23 @@ class DerivedStateTest {
     }
 
     @Test
+    void feedOfARestoredServerHasTheVersionsOfItsRepliesAfterADrop() {
+        runAndClose(replica("a", Map.of()), put(0, 10), put(2, 10), put(3, 10));
+        try (LocalReplica server = standalone("a", QUOTA)) {
+            long before = run(server, put(4, 10));
+            server.drop(SHOP);
+            server.store().merge(); // writes tombstones, which take versions
+            try (Changes.Cursor feed =
+                    server.store().changes(key(1).stored()).after(server.stats().lastVersion())) {
+                long reply = run(server, put(1, 10));
+                server.store().sync();
+                assertEquals(reply, server.version(feed.next(Duration.ofMinutes(1))));
+                assertTrue(reply > before);
+            }
+        }
+    }
+
+    @Test
     void loadedUsageIsRecountedWhenItRefusesAWrite() {
         Map<Namespace, Long> quota = Map.of(SHOP, 1_000L);
         try (Replica replica = replica("a", quota)) {

@@ -78,6 +78,30 @@ class ExpiryTrackerTest {
     }
 
     @Test
+    void keysOfAnEmptiedNamespaceAreNotReportedAsExpired() {
+        put(2);
+        NamespacedKey elsewhere = NamespacedKey.of(Namespace.of("other"), new byte[1]);
+        store.put(elsewhere.stored(), new byte[1], WriteOptions.defaults().expiry(Instant.ofEpochMilli(1_000)));
+        ExpiryTracker expiries = new ExpiryTracker(AMPLE_MEMORY, expired::add);
+        assertFalse(expiries.scan(store, AMPLE_MEMORY));
+        expiries.emptied(Namespace.DEFAULT);
+        assertEquals(List.of(elsewhere), expired(expiries, 2_000));
+    }
+
+    @Test
+    void keysOfANamespaceEmptiedDuringAScanAreNotReportedAsExpired() {
+        put(2);
+        ExpiryTracker expiries = new ExpiryTracker(AMPLE_MEMORY, expired::add);
+        Stave overtaken = (Stave) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {Stave.class}, (proxy, method, arguments) -> {
+                    expiries.emptied(Namespace.DEFAULT);
+                    return method.invoke(store, arguments);
+                });
+        assertFalse(expiries.scan(overtaken, AMPLE_MEMORY));
+        assertEquals(List.of(), expired(expiries, 2_000));
+    }
+
+    @Test
     void expiryScanResumesAcrossBatches() {
         List<NamespacedKey> keys = put(ExpiryTracker.SCAN_BATCH_KEYS + 10);
         ExpiryTracker expiries = new ExpiryTracker(AMPLE_MEMORY, expired::add);

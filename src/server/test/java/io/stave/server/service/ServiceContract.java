@@ -412,7 +412,7 @@ public abstract class ServiceContract {
         assertEquals(names, listed);
         assertTrue(service().namespaces().join().contains(namespace));
         assertEquals(26, service().count(namespace, Consistency.QUORUM).join());
-        assertEquals(26, service().clear(namespace).join());
+        assertTrue(service().clear(namespace).join());
         assertEquals(0, service().count(namespace, Consistency.QUORUM).join());
         assertEquals("no", text(elsewhere));
     }

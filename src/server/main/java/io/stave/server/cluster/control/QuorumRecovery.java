@@ -1,11 +1,11 @@
 package io.stave.server.cluster.control;
 
-import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.server.cluster.control.RecoveryProtocol.BeginEpoch;
 import io.stave.server.cluster.control.RecoveryProtocol.LeadAlone;
 import io.stave.server.cluster.control.RecoveryProtocol.Loss;
 import io.stave.server.cluster.control.RecoveryProtocol.RecoverRequest;
+import io.stave.server.cluster.group.EntryId;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.members.LocalMembership;
 import io.stave.server.cluster.members.NodeReport;
@@ -267,8 +267,8 @@ public final class QuorumRecovery {
                 return CompletableFuture.completedFuture(new Empty());
             }
             PeerId furthest = begun.entrySet().stream()
-                    .max(Comparator.comparing(node ->
-                            Objects.requireNonNullElseGet(node.getValue().id(), LogId::new)))
+                    .max(Comparator.comparing(
+                            node -> Objects.requireNonNullElse(node.getValue().id(), EntryId.NONE)))
                     .orElseThrow()
                     .getKey();
             List<PeerId> others = found.keySet().stream()
@@ -298,8 +298,8 @@ public final class QuorumRecovery {
         home.context().node().handOffs().expectLeaders();
         members.reset();
         shards.beginEpoch();
-        LogId last = home.supervisor().isStopped()
-                ? new LogId()
+        EntryId last = home.supervisor().isStopped()
+                ? EntryId.NONE
                 : home.member().epoch().last();
         return new LastEntry(last);
     }

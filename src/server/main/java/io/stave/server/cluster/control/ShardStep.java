@@ -1,10 +1,10 @@
 package io.stave.server.cluster.control;
 
-import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
 import io.stave.server.cluster.control.RecoveryProtocol.LeadAlone;
 import io.stave.server.cluster.group.GroupContext;
+import io.stave.server.cluster.group.GroupMembers;
 import io.stave.server.cluster.node.NodeFile;
 import io.stave.server.cluster.route.ReplicaProtocol;
 import io.stave.server.cluster.route.ReplicaProtocol.ReplicaChange;
@@ -55,8 +55,7 @@ sealed interface ShardStep extends Step {
             implements ShardStep {
         @Override
         public CompletableFuture<?> execute(ClusterOperations cluster) {
-            List<String> names =
-                    List.of(new Configuration(voters, learners).toString().split(","));
+            List<String> names = new GroupMembers(voters, learners).names();
             ServiceTransaction split = ServiceTransaction.of(new Command.SplitShard(into, slots, names, inherits));
             return cluster.prepareSplit(from, voters)
                     .thenCompose(prepared -> cluster.execute(from, split))

@@ -6,6 +6,7 @@ import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.entity.Task;
+import com.alipay.sofa.jraft.error.LogEntryCorruptedException;
 import com.google.protobuf.Message;
 import io.stave.server.cluster.control.QuorumRecovery;
 import io.stave.server.replica.Replica;
@@ -17,6 +18,7 @@ import io.stave.server.service.ServiceTransaction;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Applies a forced recovery from quorum loss ({@link QuorumRecovery}) to this node's member of one Raft group. Each
@@ -58,8 +60,8 @@ public final class GroupEpoch {
     }
 
     /** Whether an entry was written by a leader of this epoch or a later one. */
-    public static boolean isInOrAfter(long epoch, LogId entry) {
-        return entry.getTerm() >> TERM_BITS >= epoch;
+    public static boolean isInOrAfter(long epoch, EntryId entry) {
+        return entry.term() >> TERM_BITS >= epoch;
     }
 
     /** Whether there is a leader that was elected in the current epoch. */
@@ -70,9 +72,19 @@ public final class GroupEpoch {
     }
 
     /** The last entry on this node, applied or not. */
-    public LogId last() {
-        LogId last = entries.lastId();
-        return last.compareTo(stateMachine.loaded()) > 0 ? last : stateMachine.loaded();
+    public EntryId last() {
+        LogId inLog = entries.lastId();
+        LogId last = inLog.compareTo(stateMachine.loaded()) > 0 ? inLog : stateMachine.loaded();
+        return new EntryId(last.getIndex(), last.getTerm());
+    }
+
+    /** For a status report, which a failed disk makes all the more important. */
+    public @Nullable EntryId lastIfReadable() {
+        try {
+            return last();
+        } catch (LogEntryCorruptedException e) {
+            return null;
+        }
     }
 
     /**

@@ -106,24 +106,24 @@ public final class RaftMember implements AutoCloseable {
      *
      * @param last the index of the last entry contained in the data
      */
-    public static void bootstrap(GroupContext context, Configuration members, long last) throws InterruptedException {
+    public static void bootstrap(GroupContext context, GroupMembers members, long last) throws InterruptedException {
         bootstrap(context, members, last, ReplicaStateMachine.forBootstrap(context.root()));
     }
 
     /** Bootstraps a child shard, whose files are linked from its parent's, without reading them. */
-    public static void bootstrapChild(GroupContext context, Configuration members, long last, GroupContext parent)
+    public static void bootstrapChild(GroupContext context, GroupMembers members, long last, GroupContext parent)
             throws InterruptedException {
         bootstrap(context, members, last, ReplicaStateMachine.forBootstrap(context.root(), parent.root()));
     }
 
-    private static void bootstrap(GroupContext context, Configuration members, long last, StateMachine firstSnapshot)
+    private static void bootstrap(GroupContext context, GroupMembers members, long last, StateMachine firstSnapshot)
             throws InterruptedException {
         Path root = context.root();
         RaftLog entries = new RaftLog(context.node().log().open(), context.number());
         entries.deleteAll();
         BootstrapOptions options = new BootstrapOptions();
         options.setGroupId(context.name());
-        options.setGroupConf(members);
+        options.setGroupConf(members.configuration());
         options.setLastLogIndex(last);
         options.setFsm(firstSnapshot);
         options.setServiceFactory(RaftNodeOptions.storage(entries));

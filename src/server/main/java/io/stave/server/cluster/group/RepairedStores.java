@@ -1,6 +1,5 @@
 package io.stave.server.cluster.group;
 
-import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.storage.snapshot.Snapshot;
 import io.stave.MergePolicy;
@@ -25,7 +24,6 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
@@ -138,7 +136,7 @@ public final class RepairedStores {
                     "the Raft log has been repaired, and " + data + " cannot replace it; restore a backup");
         }
         Directories.delete(Path.of(RaftNodeOptions.snapshots(replica.root())));
-        RaftMember.bootstrap(replica, new Configuration(List.of(replica.self())), applied);
+        RaftMember.bootstrap(replica, GroupMembers.alone(replica.self()), applied);
     }
 
     private static boolean isRepaired(Path store) {

@@ -1,9 +1,9 @@
 package io.stave.server.cluster.route;
 
-import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.StaveException;
 import io.stave.server.cluster.group.GroupContext;
+import io.stave.server.cluster.group.GroupMembers;
 import io.stave.server.cluster.group.NodeContext;
 import io.stave.server.cluster.group.RaftLog;
 import io.stave.server.cluster.group.RaftMember;
@@ -249,11 +249,8 @@ public final class LocalShards implements AutoCloseable {
     private void createChild(LocalShard parent, ChildShard child) {
         int number = child.group();
         PeerId own = parent.context().self();
-        Configuration members = new Configuration();
-        boolean isKnown = members.parse(String.join(",", child.members()));
-        if (!isKnown
-                || (!members.contains(own) && !members.getLearners().contains(own))
-                || !directories.neverExisted(number)) {
+        GroupMembers members = GroupMembers.parse(child.members());
+        if (members == null || !members.contains(own) || !directories.neverExisted(number)) {
             return;
         }
         boolean late = parent.member().replica().time() - child.time() > LATE_MILLIS;

@@ -1,8 +1,8 @@
 package io.stave.server.cluster.route;
 
-import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.google.protobuf.Struct;
+import io.stave.server.cluster.group.EntryId;
 import io.stave.server.cluster.wire.ControlMessage;
 import io.stave.server.cluster.wire.ControlMessage.Done;
 import io.stave.server.cluster.wire.ControlMessage.Empty;
@@ -68,12 +68,11 @@ public final class ReplicaProtocol {
      *
      * @param id null if it is not reported
      */
-    public record LastEntry(@Nullable LogId id) implements ControlMessage {
+    public record LastEntry(@Nullable EntryId id) implements ControlMessage {
 
         @Override
         public Struct encode() {
-            return Fields.of(
-                    "last", id == null ? Fields.of() : Fields.of("index", id.getIndex(), "term", id.getTerm()));
+            return Fields.of("last", id == null ? Fields.of() : Fields.of("index", id.index(), "term", id.term()));
         }
 
         public static LastEntry decode(Struct fields) {
@@ -81,7 +80,7 @@ public final class ReplicaProtocol {
             return new LastEntry(
                     last.getFieldsCount() == 0
                             ? null
-                            : new LogId(Fields.number(last, "index"), Fields.number(last, "term")));
+                            : new EntryId(Fields.number(last, "index"), Fields.number(last, "term")));
         }
     }
 }

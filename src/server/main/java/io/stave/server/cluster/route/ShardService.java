@@ -1,9 +1,6 @@
 package io.stave.server.cluster.route;
 
-import com.alipay.sofa.jraft.rpc.RpcContext;
-import com.alipay.sofa.jraft.rpc.RpcProcessor;
 import com.google.protobuf.ByteString;
-import com.google.protobuf.BytesValue;
 import com.google.protobuf.UnsafeByteOperations;
 import io.stave.server.replica.codec.OutcomeCodec;
 import io.stave.server.replica.codec.TransactionCodec;
@@ -17,7 +14,7 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /** Serves the requests of peers' {@link ShardClient}s from this node's replicas. */
-public final class ShardService implements RpcProcessor<BytesValue> {
+public final class ShardService {
 
     /** The first byte of a reply, which is followed by a result or an error. */
     static final byte OK = 1;
@@ -40,23 +37,6 @@ public final class ShardService implements RpcProcessor<BytesValue> {
         this.home = home;
         this.others = others;
         this.messenger = messenger;
-    }
-
-    @Override
-    public void handleRequest(RpcContext context, BytesValue request) {
-        CompletableFuture<ByteString> reply;
-        try {
-            reply = reply(request.getValue());
-        } catch (RuntimeException e) {
-            reply = CompletableFuture.failedFuture(e);
-        }
-        var unused = reply.exceptionally(failure -> ByteString.EMPTY)
-                .thenAccept(bytes -> context.sendResponse(BytesValue.of(bytes)));
-    }
-
-    @Override
-    public String interest() {
-        return BytesValue.class.getName();
     }
 
     /** Handles a request. An empty reply means that this node cannot serve it and has done nothing. */

@@ -1,9 +1,8 @@
 package io.stave.server.cluster.route;
 
-import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.PeerId;
-import com.alipay.sofa.jraft.error.LogEntryCorruptedException;
 import com.google.protobuf.Struct;
+import io.stave.server.cluster.group.EntryId;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.group.RaftMember;
 import io.stave.server.cluster.group.ReplicaDigestCheck.Result;
@@ -40,7 +39,7 @@ public record ShardState(
         long term,
         List<PeerId> members,
         List<PeerId> learners,
-        @Nullable LogId lastEntry,
+        @Nullable EntryId lastEntry,
         long logTime,
         long applied,
         int slots,
@@ -66,7 +65,7 @@ public record ShardState(
                 shard.context().leadership().term(),
                 member.voters(),
                 member.learners(),
-                member.leader() == null ? lastEntry(member) : null,
+                member.leader() == null ? member.epoch().lastIfReadable() : null,
                 leads ? shard.context().clock().millis() : 0,
                 member.applied(),
                 member.replica().slots().count(),
@@ -78,14 +77,6 @@ public record ShardState(
                 shard.context().comparison().last(),
                 member.receivedBytes(),
                 true);
-    }
-
-    private static @Nullable LogId lastEntry(RaftMember member) {
-        try {
-            return member.epoch().last();
-        } catch (LogEntryCorruptedException e) {
-            return null; // A failed disk makes the rest of the report all the more important.
-        }
     }
 
     static ShardState unopened(int number, PeerId name, String problem, boolean stopped) {
@@ -109,8 +100,8 @@ public record ShardState(
     }
 
     /** The last entry of its log; one that sorts before all others if that is unknown. */
-    public LogId last() {
-        return lastEntry == null ? new LogId() : lastEntry;
+    public EntryId last() {
+        return lastEntry == null ? EntryId.NONE : lastEntry;
     }
 
     @Override

@@ -147,14 +147,14 @@ public final class ShardView {
                         .anyMatch(replica -> replica.number() == number
                                 && !replica.stopped()
                                 && replica.applied() > 0
-                                && replica.last().getIndex() == 0);
+                                && replica.last().index() == 0);
         return isLed
                 ? List.of()
                 : replicas.values().stream()
                         .flatMap(List::stream)
                         .filter(replica -> replica.number() == number
                                 && !replica.stopped()
-                                && replica.last().getIndex() > 0)
+                                && replica.last().index() > 0)
                         .sorted(Comparator.comparing((ShardState replica) -> replica.last())
                                 .reversed())
                         .toList();

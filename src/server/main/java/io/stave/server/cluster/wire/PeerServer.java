@@ -1,5 +1,6 @@
 package io.stave.server.cluster.wire;
 
+import com.alipay.sofa.jraft.NodeManager;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.rpc.Connection;
@@ -16,6 +17,7 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.TimeoutNowRequest;
 import com.alipay.sofa.jraft.rpc.RpcServer;
 import com.alipay.sofa.jraft.rpc.impl.ConnectionClosedEventListener;
 import com.alipay.sofa.jraft.util.Endpoint;
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.Struct;
 import io.netty.buffer.ByteBuf;
@@ -36,10 +38,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.Function;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 
@@ -74,6 +78,20 @@ public final class PeerServer implements RpcServer {
         registerProcessor(new RequestVoteHandler(network.workers()));
         registerProcessor(new AppendEntriesHandler(network.workers()));
         registerProcessor(new InstallSnapshotHandler(network.workers()));
+    }
+
+    /** Registers the handler of the requests that are plain bytes. */
+    public void serveBytes(Function<ByteString, CompletableFuture<ByteString>> service) {
+        registerProcessor(new BytesHandler(service));
+    }
+
+    /** JRaft starts a member only at an address that is announced. */
+    public static void announce(Endpoint address) {
+        NodeManager.getInstance().addAddress(address);
+    }
+
+    public static void withdraw(Endpoint address) {
+        boolean unused = NodeManager.getInstance().removeAddress(address);
     }
 
     @Override

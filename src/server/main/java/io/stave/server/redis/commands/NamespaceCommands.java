@@ -61,7 +61,7 @@ final class NamespaceCommands {
         verbs.add("FLUSHDB", -1, Group.WRITE_ALL, KeySpec.NONE, (client, words) -> {
             checkFlush(words);
             if (!client.deferUntilIdle()) {
-                client.await(client.service().clear(client.namespace()), (count, out) -> out.ok());
+                client.await(client.service().clear(client.namespace()), (wrote, out) -> out.ok());
             }
         });
         verbs.add("FLUSHALL", -1, Group.SERVER, KeySpec.NONE, (client, words) -> {
@@ -86,9 +86,9 @@ final class NamespaceCommands {
         if (!namespaces.hasNext()) {
             return CompletableFuture.completedFuture(null);
         }
-        return service.clear(namespaces.next()).thenCompose(count -> clear(service, namespaces)
+        return service.clear(namespaces.next()).thenCompose(wrote -> clear(service, namespaces)
                 .exceptionallyCompose(failure ->
-                        CompletableFuture.failedFuture(count > 0 ? PartialWrites.afterWrites(failure) : failure)));
+                        CompletableFuture.failedFuture(wrote ? PartialWrites.afterWrites(failure) : failure)));
     }
 
     private static CompletableFuture<Page> list(

@@ -241,7 +241,7 @@ final class LocalWriteQueue implements TransactionLog, WriteScheduler.Queue {
         return new ServiceException(Reason.UNAVAILABLE, why + "; nothing was written");
     }
 
-    private static ServiceException unknown(Throwable failure) {
+    static ServiceException unknown(Throwable failure) {
         return new ServiceException(
                 Reason.OUTCOME_UNKNOWN,
                 "the store has stopped during this write, which may have taken effect or not: " + failure.getMessage(),

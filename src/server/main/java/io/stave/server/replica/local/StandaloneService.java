@@ -350,8 +350,15 @@ public final class StandaloneService implements KeyValueService {
     }
 
     @Override
-    public CompletableFuture<Long> clear(Namespace namespace) {
-        return work(scans, () -> replica.clear(Slots.ALL, namespace));
+    public CompletableFuture<Boolean> clear(Namespace namespace) {
+        return work(workers, () -> {
+            try {
+                replica.drop(namespace);
+                return true;
+            } catch (StoreFailedException e) {
+                throw LocalWriteQueue.unknown(e);
+            }
+        });
     }
 
     private interface Work<T> {

@@ -1,10 +1,10 @@
 package io.stave.server.cluster.control;
 
-import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.Struct;
 import io.stave.server.cluster.control.ClusterState.Joining;
+import io.stave.server.cluster.group.EntryId;
 import io.stave.server.cluster.group.FeatureVersions;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.group.ReplicaDigestCheck.Result;
@@ -131,7 +131,7 @@ final class ClusterModel {
                 1,
                 isIn ? List.copyOf(group.voters) : List.of(),
                 isIn ? List.copyOf(group.learners) : List.of(),
-                group == null || group.leader != null ? new LogId() : new LogId(replica.applied, 1),
+                group == null || group.leader != null ? EntryId.NONE : new EntryId(replica.applied, 1),
                 0,
                 replica.applied,
                 0,

@@ -1,8 +1,8 @@
 package io.stave.server.cluster.control;
 
-import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
+import io.stave.server.cluster.group.EntryId;
 import io.stave.server.cluster.group.ReplicaDigestCheck.Result;
 import io.stave.server.cluster.members.NodeReport;
 import io.stave.server.cluster.members.PeerMonitor;
@@ -124,7 +124,7 @@ final class SimulatedPeers {
                     replica.term,
                     replica.members().voters(),
                     replica.members().learners(),
-                    isUnled ? new LogId(replica.last.index, replica.last.term) : new LogId(),
+                    isUnled ? new EntryId(replica.last.index, replica.last.term) : EntryId.NONE,
                     0,
                     replica.applied == null ? 0 : replica.applied.index,
                     0,

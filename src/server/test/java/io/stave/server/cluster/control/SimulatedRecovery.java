@@ -1,8 +1,8 @@
 package io.stave.server.cluster.control;
 
-import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.server.cluster.control.SimulatedNode.Introduction;
+import io.stave.server.cluster.group.EntryId;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.node.Epochs;
 import io.stave.server.cluster.node.NodeFile;
@@ -109,12 +109,12 @@ final class SimulatedRecovery {
                 });
     }
 
-    private CompletableFuture<LogId> begin(SimulatedNode other, Epochs next, List<PeerId> members) {
+    private CompletableFuture<EntryId> begin(SimulatedNode other, Epochs next, List<PeerId> members) {
         if (other.epochs.number() >= next.number()) {
             return node.failed("the node is already in a newer epoch");
         }
         other.begin(next, members);
         SimulatedEntry last = other.home.last;
-        return CompletableFuture.completedFuture(last == null ? new LogId() : new LogId(last.index, last.term));
+        return CompletableFuture.completedFuture(last == null ? EntryId.NONE : new EntryId(last.index, last.term));
     }
 }

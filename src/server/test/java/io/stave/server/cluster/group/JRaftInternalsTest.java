@@ -153,7 +153,7 @@ class JRaftInternalsTest {
         log.close();
         log = context.node().log().open();
         Stave.open(ReplicaStateMachine.data(directory)).close();
-        RaftMember.bootstrap(context, new Configuration(List.of(SELF, new PeerId("127.0.0.1", 2))), 5);
+        RaftMember.bootstrap(context, new GroupMembers(List.of(SELF, new PeerId("127.0.0.1", 2)), List.of()), 5);
         node = (NodeImpl) RaftServiceFactory.createRaftNode(context.name(), SELF);
         RaftNodeOptions options = RaftNodeOptions.of(context, new RaftLog(log, 1), network, List::of);
         options.setFsm(new StateMachineAdapter() {

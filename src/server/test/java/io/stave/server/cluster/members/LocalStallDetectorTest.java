@@ -3,8 +3,8 @@ package io.stave.server.cluster.members;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.PeerId;
+import io.stave.server.cluster.group.EntryId;
 import io.stave.server.cluster.group.ReplicaDigestCheck.Result;
 import io.stave.server.cluster.route.ShardState;
 import io.stave.server.cluster.route.ShardView;
@@ -27,7 +27,7 @@ class LocalStallDetectorTest {
                 1,
                 List.of(LEADER),
                 List.of(SELF),
-                new LogId(),
+                EntryId.NONE,
                 0,
                 applied,
                 0,

@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
+import io.stave.server.cluster.group.EntryId;
 import io.stave.server.cluster.group.GroupEpoch;
 import io.stave.server.cluster.group.ReplicaDigestCheck.Result;
 import io.stave.server.cluster.route.ShardMap.Part;
@@ -39,7 +39,7 @@ class ShardViewTest {
                 1,
                 List.of(group),
                 List.of(),
-                new LogId(),
+                EntryId.NONE,
                 0,
                 9,
                 0,
@@ -94,7 +94,7 @@ class ShardViewTest {
         assertTrue(isLost(A));
         assertFalse(isLost(A, B), "the node is down but still a member");
         ShardState opening = new ShardState(
-                2, B, false, 0, List.of(), List.of(), new LogId(), 0, 0, 0, 0, "", false, new Result(0, ""), 0, true);
+                2, B, false, 0, List.of(), List.of(), EntryId.NONE, 0, 0, 0, 0, "", false, new Result(0, ""), 0, true);
         reports.put(B.getEndpoint(), List.of(opening));
         assertFalse(isLost(A), "the node is opening its replica");
         reports.put(B.getEndpoint(), List.of());
@@ -120,7 +120,7 @@ class ShardViewTest {
                 1,
                 List.of(A, B, C),
                 List.of(),
-                new LogId(index, term),
+                new EntryId(index, term),
                 0,
                 index,
                 0,
@@ -139,9 +139,9 @@ class ShardViewTest {
 
     @Test
     void raftTermShowsWhetherAGroupHadALeaderSinceQuorumRecovery() {
-        assertTrue(GroupEpoch.isInOrAfter(1, new LogId(5, (1L << 32) + 1)));
-        assertTrue(GroupEpoch.isInOrAfter(1, new LogId(5, 2L << 32)));
-        assertFalse(GroupEpoch.isInOrAfter(1, new LogId(5, 77)));
+        assertTrue(GroupEpoch.isInOrAfter(1, new EntryId(5, (1L << 32) + 1)));
+        assertTrue(GroupEpoch.isInOrAfter(1, new EntryId(5, 2L << 32)));
+        assertFalse(GroupEpoch.isInOrAfter(1, new EntryId(5, 77)));
     }
 
     /** Otherwise a stale replica would recover alone while the leader's node is unreachable. */
@@ -155,7 +155,7 @@ class ShardViewTest {
                 1,
                 List.of(D),
                 List.of(),
-                new LogId(5, 1),
+                new EntryId(5, 1),
                 0,
                 5,
                 0,
@@ -184,7 +184,7 @@ class ShardViewTest {
                 1,
                 List.of(A, B),
                 List.of(),
-                new LogId(),
+                EntryId.NONE,
                 0,
                 5,
                 0,

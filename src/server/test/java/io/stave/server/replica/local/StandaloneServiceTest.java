@@ -20,6 +20,7 @@ import io.stave.StoreHealth;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
 import io.stave.engine.io.RealDirectory;
+import io.stave.server.service.ChangedKeys;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Append;
 import io.stave.server.service.Command.Delete;
@@ -49,6 +50,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -61,6 +63,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -215,6 +218,78 @@ class StandaloneServiceTest {
         assertEquals(Reason.QUOTA_EXCEEDED, reason(service.execute(more, Consistency.QUORUM)));
         run(new Delete(small));
         assertTrue(run(new Put(second, new byte[40])).done());
+    }
+
+    @Test
+    void clearingANamespaceReleasesItsQuotaForGood() {
+        Namespace small = Namespace.of("small");
+        run(new Put(NamespacedKey.of(small, bytes("a")), new byte[80]));
+        run(new Put(KEY, bytes("stays")));
+        service.close();
+        open();
+
+        assertTrue(service.clear(small).join());
+        assertTrue(
+                run(new Put(NamespacedKey.of(small, bytes("b")), new byte[80])).done());
+        assertTrue(service.clear(small).join());
+        service.close();
+        open();
+
+        assertTrue(
+                run(new Put(NamespacedKey.of(small, bytes("c")), new byte[80])).done());
+        ServiceTransaction more = ServiceTransaction.of(new Put(NamespacedKey.of(small, bytes("d")), new byte[80]));
+        assertEquals(Reason.QUOTA_EXCEEDED, reason(service.execute(more, Consistency.QUORUM)));
+        assertEquals("stays", text(KEY));
+    }
+
+    @Test
+    void countsStartAfreshWhenALargeNamespaceIsCleared() {
+        for (int first = 0; first < 12_000; first += 1_000) {
+            Command[] puts = IntStream.range(first, first + 1_000)
+                    .mapToObj(number -> new Put(key("key" + number), new byte[1]))
+                    .toArray(Command[]::new);
+            run(List.of(), false, puts);
+        }
+        assertEquals(
+                12_000, service.count(Namespace.DEFAULT, Consistency.QUORUM).join());
+        assertEquals(12_000, service.estimateCount(Namespace.DEFAULT).join());
+
+        service.clear(Namespace.DEFAULT).join();
+        run(new Put(KEY, bytes("new")));
+
+        assertEquals(1, service.estimateCount(Namespace.DEFAULT).join());
+        assertEquals(1, service.count(Namespace.DEFAULT, Consistency.QUORUM).join());
+    }
+
+    @Test
+    void clearingANamespaceReachesItsFeedAsDeletionsBeforeLaterWrites() {
+        run(new Put(KEY, bytes("old")));
+        run(new Put(OTHER, bytes("old")));
+        String cursor = changesAfter(null).cursor();
+
+        service.clear(Namespace.DEFAULT).join();
+        run(new Put(KEY, bytes("new")));
+
+        Map<String, Boolean> deleted = new HashMap<>();
+        while (!deleted.equals(Map.of("key", false, "other", true))) {
+            ChangedKeys page = changesAfter(cursor);
+            assertFalse(page.changes().isEmpty(), "the feed has ended with " + deleted);
+            page.changes().forEach(change -> deleted.put(new String(change.key(), UTF_8), change.deleted()));
+            cursor = page.cursor();
+        }
+        assertEquals("new", text(KEY));
+    }
+
+    private ChangedKeys changesAfter(@Nullable String cursor) {
+        return service.changes(new ChangedKeys.Query(Namespace.DEFAULT, new byte[0], cursor, 100, 30_000))
+                .join();
+    }
+
+    @Test
+    void clearingANamespaceFailsTheTransactionsThatWatchItsKeys() {
+        long version = run(new Put(KEY, bytes("old"))).version();
+        service.clear(Namespace.DEFAULT).join();
+        assertFalse(run(put(KEY, "new", Condition.version(version))).done());
     }
 
     @Test
