@@ -21,7 +21,7 @@ public final class ChangesLostException extends StaveException {
     public ChangesLostException(long version, String why) {
         super(
                 "Changes after version " + version + " may be missing: " + why
-                        + ". Read the store again from a snapshot and continue after its version.",
+                        + ". Read the store again from a snapshot. Take its token first, and resume from that.",
                 null);
         this.version = version;
     }

@@ -165,7 +165,7 @@ final class Codecs {
     private record WithoutNull<T>(Codec<T> codec) implements Codec<T> {
         @Override
         public byte[] encode(T value) {
-            Objects.requireNonNull(value, "keys and values must not be null; remove the key instead");
+            Objects.requireNonNull(value, "keys and values must not be null; to clear a value, remove its key");
             return Objects.requireNonNull(codec.encode(value), "the codec returned null instead of bytes");
         }
 

@@ -74,7 +74,8 @@ public final class DurableQueue<E> {
          *
          * @param tx a transaction of the queue's store
          * @throws LeaseLostException if another consumer has taken the element, or this lease has already been
-         *     completed or released. The commit throws it too if that happens after this call
+         *     completed or released. The commit throws it too if that happens after this call, or if the element has
+         *     been deleted
          */
         void complete(Transaction tx);
 
@@ -297,6 +298,12 @@ public final class DurableQueue<E> {
             return value == null ? null : codec.decode(value);
         } catch (Exception | LinkageError e) { // a codec can throw checked exceptions, or miss a class
             throw new UnreadableElementException(space.name(), id, e);
+        } catch (OutOfMemoryError | StackOverflowError e) {
+            // The heap may be full for a moment, or the element may make the codec allocate without bounds.
+            if (state.exhaustedBy.getAndSet(id) == id) {
+                throw new UnreadableElementException(space.name(), id, e);
+            }
+            throw e;
         }
     }
 
@@ -357,6 +364,9 @@ public final class DurableQueue<E> {
         @Override
         public byte[] pin() {
             byte[] key = space.key(key(claim.id));
+            if (!space.store().contains(key)) {
+                throw new LeaseLostException(space.name(), claim.id);
+            }
             ensureHeld(true);
             return key;
         }

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongPredicate;
@@ -52,6 +53,9 @@ final class QueueState implements Attachments.Attachment {
 
     private final ReentrantLock lock = new ReentrantLock();
     private final long origin = System.nanoTime();
+
+    /** The last element for which a codec has run out of heap or stack, or -1. */
+    final AtomicLong exhaustedBy = new AtomicLong(-1);
 
     /**
      * One is woken at a time, and wakes the next when it leaves. On Java 17, a {@code Condition} can lose a waiter if

@@ -90,9 +90,25 @@ class DiskLimitTest {
             store.put(key(0), new ByteArrayInputStream(blob));
             assertThrows(StoreFullException.class, () -> store.put(key(1), new ByteArrayInputStream(blob)));
             assertArrayEquals(blob, store.get(key(0)));
+            for (int i = 0; i < 5; i++) {
+                store.delete(key(0));
+                store.put(key(0), blob);
+            }
             assertTrue(fill(store) > 1000);
         }
         assertBelow(LIMIT);
+    }
+
+    @Test
+    void refusalNamesTheSnapshotThatHoldsTheSpace() {
+        try (Stave store = Stave.open(directory, LIMITED)) {
+            int keys = fill(store);
+            Snapshot snapshot = store.snapshot();
+            StoreFullException full = assertThrows(StoreFullException.class, () -> deleteEverySecondKey(store, keys));
+            assertTrue(full.getMessage().contains("If a snapshot or a transaction is open"), full.getMessage());
+            snapshot.close();
+            deleteEverySecondKey(store, keys);
+        }
     }
 
     /** Adds keys from 0 on until a put is refused, and returns how many. */

@@ -193,6 +193,21 @@ class DurableQueueTest extends QueueFixture {
     }
 
     @Test
+    void elementThatExhaustsTheCodecTwiceIsSetAside() {
+        add("endless", "b");
+        DurableQueue<String> recursing = space().queue(Codec.of(Codec.STRING::encode, bytes -> {
+            if (bytes.length > 1) {
+                throw new StackOverflowError();
+            }
+            return Codec.STRING.decode(bytes);
+        }));
+        assertThrows(StackOverflowError.class, recursing::poll);
+        assertThrows(UnreadableElementException.class, recursing::poll);
+        assertEquals("b", recursing.poll());
+        assertEquals(1, recursing.size());
+    }
+
+    @Test
     void failedWritesChangeNothing() {
         add("a", "b");
         Lease<String> a = lease();
@@ -246,6 +261,7 @@ class DurableQueueTest extends QueueFixture {
         Lease<String> a = lease();
         assertTrue(lease().release());
         space().drop();
+        assertThrows(LeaseLostException.class, () -> space().store().runInTransaction(a::complete));
         assertFalse(a.complete());
         add("e");
         assertEquals("e", queue.peek());

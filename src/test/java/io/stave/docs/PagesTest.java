@@ -56,7 +56,7 @@ class PagesTest {
             "java.util.zip",
             "org.jspecify.annotations");
 
-    /** Types of RocksDB, Kafka, Spring and newer JDKs, HTTP headers, and a gRPC method. */
+    /** Types of other stores, JRaft, Kafka, Spring and newer JDKs, HTTP headers, and a gRPC method. */
     private static final Set<String> FOREIGN = Set.of(
             "BackupEngine",
             "ReadOptions",
@@ -64,6 +64,12 @@ class PagesTest {
             "TtlDB",
             "WriteBatch",
             "WriteBatchWithIndex",
+            "DBMaker",
+            "Serializer",
+            "MVStore",
+            "DataType",
+            "PeerId",
+            "Endpoint",
             "DslStoreFormat",
             "RangeQuery",
             "KeyQuery",

@@ -9,6 +9,7 @@ import io.stave.PendingUpload;
 import io.stave.StaveException;
 import io.stave.StoreClosedException;
 import io.stave.StoreFailedException;
+import io.stave.StoreFullException;
 import io.stave.WriteOptions;
 import io.stave.engine.blob.BlobCommit.Condition;
 import io.stave.engine.common.BackgroundErrorHandler;
@@ -24,6 +25,7 @@ import io.stave.engine.io.StoreId;
 import io.stave.engine.lock.Mutex;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.ObsoleteFiles;
+import io.stave.engine.segments.Reclaimer;
 import io.stave.engine.storage.Storage;
 import io.stave.engine.write.DirectWriteGuard;
 import io.stave.engine.write.Write;
@@ -46,6 +48,7 @@ public final class Blobs {
     private final StoreDirectory directory;
     private final ManifestEditor manifestEditor;
     private final DiskSpace space;
+    private final Reclaimer reclaimer;
     private final BackgroundErrorHandler errorHandler;
     private final BlobCommit commit;
     private final Options options;
@@ -67,6 +70,7 @@ public final class Blobs {
         this.directory = store.directory;
         this.manifestEditor = store.manifestEditor;
         this.space = store.space;
+        this.reclaimer = store.reclaimer;
         this.errorHandler = store.errorHandler;
         this.commit = commit;
         this.largeBytes = store.settings.largeBytes();
@@ -210,13 +214,23 @@ public final class Blobs {
     /** Throws unless the store is open, accepts writes, and has space for {@code bytes}. */
     void admit(long bytes) throws IOException {
         ensureWritable();
-        space.checkFile(bytes);
+        try {
+            space.checkFile(bytes);
+        } catch (StoreFullException e) {
+            reclaimer.await(); // it may be about to delete the blob that the caller has just made room with
+            space.checkFile(bytes);
+        }
     }
 
     /** Like {@link #admit}, for the next chunk of a value of unknown length. */
     void admitStreamed(long written, long chunk) throws IOException {
         ensureWritable();
-        space.checkStream(written, chunk);
+        try {
+            space.checkStream(written, chunk);
+        } catch (StoreFullException e) {
+            reclaimer.await();
+            space.checkStream(written, chunk);
+        }
     }
 
     private void ensureWritable() {

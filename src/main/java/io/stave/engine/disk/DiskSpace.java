@@ -72,6 +72,9 @@ public final class DiskSpace {
     /** A store above its limit may grow by 1/N for tombstones, in addition to the room for a merge. */
     private static final int OVERDRAFT_SHARES = 8;
 
+    private static final String USUAL_ADVICE =
+            " Free disk space, or delete keys and merge. If a delete was refused, merge, then retry it.";
+
     private final StoreDirectory directory;
     private final DiskLimit limit;
     private final LiveSegments segments;
@@ -89,6 +92,9 @@ public final class DiskSpace {
 
     /** Deletes files that only save time, and returns whether there were any. */
     private volatile BooleanSupplier evictCache = () -> false;
+
+    /** The length of the obsolete files that snapshots and checkpoints keep. */
+    private volatile LongSupplier pinnedBytes = () -> 0;
 
     /** Bytes that may be appended before free space is checked again. */
     private long credit;
@@ -210,7 +216,12 @@ public final class DiskSpace {
 
     /** Returns the remedy for a full store, as sentences that start with a space, or null for the usual one. */
     public @Nullable String advice() {
-        return limit.isBinding() ? limit.advice() : links.advice();
+        String advice = limit.isBinding() ? limit.advice() : links.advice();
+        long held = pinnedBytes.getAsLong();
+        return held == 0
+                ? advice
+                : " Obsolete files of " + held + " bytes are still in use. If a snapshot or a transaction is open,"
+                        + " close it." + Objects.requireNonNullElse(advice, USUAL_ADVICE);
     }
 
     /**
@@ -431,10 +442,8 @@ public final class DiskSpace {
                 ? ""
                 : " Its records take " + bytes + " bytes, and indexing and merging them another " + (needed - bytes)
                         + ".";
-        String advice = Objects.requireNonNullElse(
-                advice(),
-                " Free disk space, or delete keys and merge. If a delete was refused, merge, then retry it."
-                        + (urgent ? " A shorter batch may fit." : ""));
+        String advice =
+                Objects.requireNonNullElse(advice(), USUAL_ADVICE + (urgent ? " A shorter batch may fit." : ""));
         return new StoreFullException(
                 directory.path().toString(), needed, Math.max(0, spendable), " The write was undone." + parts + advice);
     }
@@ -444,6 +453,11 @@ public final class DiskSpace {
     /** Registers the cache that is evicted before space runs low. {@code evict} must not wait for the write leader. */
     public void cache(BooleanSupplier evict) {
         evictCache = evict;
+    }
+
+    /** Registers the length of the obsolete files that are kept for readers, so that a refusal can name them. */
+    public void pinned(LongSupplier bytes) {
+        pinnedBytes = bytes;
     }
 
     /** Whether the cache may grow by {@code bytes} and stay well clear of eviction. */

@@ -38,6 +38,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
@@ -63,9 +64,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Merges run one at a time.
  */
 public final class Merger {
-
-    private static final String NO_SPACE_ADVICE =
-            " Completed rounds are kept, and no data is lost. Free disk space or delete keys, then merge again.";
 
     private final Storage store;
     private final StoreDirectory directory;
@@ -236,7 +234,9 @@ public final class Merger {
                 store.counters.merges.incrementAndGet();
             }
         } catch (NoSpaceException e) {
-            throw new StoreFullException(doing(), NO_SPACE_ADVICE, e);
+            String advice =
+                    Objects.requireNonNullElse(space.advice(), " Free disk space or delete keys, then merge again.");
+            throw new StoreFullException(doing(), " Completed rounds are kept, and no data is lost." + advice, e);
         } catch (IOException e) {
             throw Failures.translate(doing(), e, errorHandler);
         } finally {

@@ -131,6 +131,8 @@ public final class Storage {
                     new SegmentSizing(segments, options.mergePolicy(), options.segmentLength(), reserve.volumeBytes());
             this.space = new DiskSpace(
                     limit, segments, sizing, reserve, this::bytesToListDrops, () -> diskFull.run(), events);
+            PinnedFiles pinned = pinnedFiles;
+            space.pinned(() -> pinned.segmentBytes(segment -> true) + pinned.blobBytes());
             this.zstdLender = space::lendLibraryShare;
             this.manifestEditor = new ManifestEditor(
                     directory,

@@ -1,6 +1,5 @@
 package io.stave.engine.query.secondary;
 
-import io.stave.engine.read.Extent;
 import io.stave.BlobReader;
 import io.stave.CorruptionException;
 import io.stave.Entry;
@@ -22,6 +21,7 @@ import io.stave.engine.query.range.StoreRange;
 import io.stave.engine.query.snapshot.SnapshotCursor;
 import io.stave.engine.query.snapshot.SnapshotHandle;
 import io.stave.engine.read.BlobFiles;
+import io.stave.engine.read.Extent;
 import io.stave.engine.read.PointReads;
 import io.stave.engine.read.ReadAhead;
 import io.stave.engine.read.ReadPath;
