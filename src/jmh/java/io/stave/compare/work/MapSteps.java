@@ -36,7 +36,7 @@ public final class MapSteps {
         DURABLE
     }
 
-    /** MapDB's maps are mapped and have no log, except in the durable step. MVStore has its defaults. */
+    /** MapDB's maps are mapped and have no log, except in the durable step. MVStore has a large cache. */
     public enum Product {
         STAVE("Stave"),
         MAPDB_TREE("MapDB tree"),
