@@ -17,6 +17,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.stave.engine.backup.RecordChecks;
+import io.stave.engine.backup.Restore;
 import io.stave.server.Main;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -35,12 +36,13 @@ class ServerArchitectureTest {
     }
 
     @Test
-    void serverUsesOnlyTheFileAccessTheRecordChecksAndTheSpiOfTheEngine() {
+    void serverUsesOnlyTheFileAccessTheRecordChecksTheRestoreAndTheSpiOfTheEngine() {
         forbid(
                 alwaysTrue(),
                 resideInAPackage("io.stave.engine..")
                         .and(resideOutsideOfPackages("io.stave.engine.io..", "io.stave.engine.spi"))
-                        .and(DescribedPredicate.not(nameStartingWith(RecordChecks.class.getName()))));
+                        .and(DescribedPredicate.not(nameStartingWith(RecordChecks.class.getName())))
+                        .and(DescribedPredicate.not(belongToAnyOf(Restore.class))));
     }
 
     @Test

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.NodeManager;
+import io.stave.Stave;
 import io.stave.server.cluster.group.RaftMember;
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.cluster.route.LocalShard;
@@ -20,8 +21,10 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Comparator;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -78,6 +81,29 @@ class SnapshotsTest extends TestNodes {
                 NodeDirectory.of(directory.resolve("node0")).resolve("data.old"));
         restart(0);
         assertFalse(Files.exists(old));
+    }
+
+    @Test
+    void installedSnapshotSharesItsFilesWithTheDataAndStaysIntact() throws Exception {
+        useFreshCluster();
+        run(0, new Put(key("k"), new byte[100_000]));
+        assertTrue(snapshot(nodes.get(0)));
+        join();
+        run(1, new Put(key("later"), new byte[1]));
+        restart(1);
+
+        Path root = NodeDirectory.of(directory.resolve("node1"));
+        Path largest;
+        try (Stream<Path> files = Files.walk(root)) {
+            largest = files.filter(file ->
+                            file.toString().endsWith(".seg") && file.toString().contains("snapshot_"))
+                    .max(Comparator.comparingLong(file -> file.toFile().length()))
+                    .orElseThrow();
+        }
+        assertTrue(Files.isSameFile(largest, root.resolve("data").resolve(largest.getFileName())));
+        assertTrue(Stave.restore(largest.getParent(), directory.resolve("restored"))
+                        .bytes()
+                > 100_000);
     }
 
     /** The install has replaced the store that the node copied for its previous snapshot. */

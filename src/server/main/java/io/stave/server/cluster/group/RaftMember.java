@@ -318,7 +318,7 @@ public final class RaftMember implements AutoCloseable {
 
     /**
      * Called once per second. Takes a snapshot if the log has grown long, disk space is low, or the last snapshot lacks
-     * digests, or was received from a peer and so shares no files with the data.
+     * digests.
      *
      * @param catchingUp whether a member is receiving a snapshot; a new one would truncate the entries it needs next
      */
@@ -329,13 +329,12 @@ public final class RaftMember implements AutoCloseable {
         boolean wait = (catchingUp || joining.get() > 0) && !urgent;
         long bytes = entries.appended();
         long index = entries.getLastLogIndex();
-        boolean frees = urgent || stateMachine.hasReceivedSnapshot();
-        boolean now = (frees && !wait)
+        boolean now = urgent
                 ? snapshotTicks++ % SECONDS_BETWEEN_SNAPSHOTS == 0
                 : !wait && (bytes - bytesBefore > MAX_LOG_BYTES || index - entriesBefore > MAX_LOG_ENTRIES);
         // The margin also governs JRaft's periodic snapshots.
         int next =
-                wait ? Integer.MAX_VALUE : now || frees || snapshotPinsGarbage ? 0 : RaftNodeOptions.SNAPSHOT_ENTRIES;
+                wait ? Integer.MAX_VALUE : now || urgent || snapshotPinsGarbage ? 0 : RaftNodeOptions.SNAPSHOT_ENTRIES;
         if (next != margin) {
             margin = next;
             node.getOptions().setSnapshotLogIndexMargin(next);

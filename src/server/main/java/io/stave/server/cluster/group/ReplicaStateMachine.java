@@ -12,8 +12,8 @@ import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.error.RaftException;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotWriter;
-import io.stave.Stave;
 import io.stave.StaveException;
+import io.stave.engine.backup.Restore;
 import io.stave.engine.io.DurableFiles;
 import io.stave.server.cluster.machine.Directories;
 import io.stave.server.cluster.machine.StallTimer;
@@ -58,7 +58,6 @@ public final class ReplicaStateMachine extends StateMachineAdapter {
     private final StallTimer applying = new StallTimer();
     private volatile String failure = "";
     private volatile boolean started;
-    private volatile boolean hasReceivedSnapshot;
     private volatile boolean snapshotLacksDigests;
 
     /** The last entry included in the most recently loaded snapshot. */
@@ -85,11 +84,6 @@ public final class ReplicaStateMachine extends StateMachineAdapter {
     /** Called once JRaft has loaded its local snapshot. Any later one comes from a peer. */
     void started() {
         started = true;
-    }
-
-    /** Whether the last snapshot came from a peer. Until the next one, it takes as much space again as the data. */
-    boolean hasReceivedSnapshot() {
-        return hasReceivedSnapshot;
     }
 
     /** Whether the last snapshot has unverified files, whose transfer cannot be resumed, and none was tried since. */
@@ -218,7 +212,6 @@ public final class ReplicaStateMachine extends StateMachineAdapter {
             files.copyTo(Path.of(writer.getPath(), CHECKPOINT));
             ReplicaSnapshots.addFilesWithDigests(writer, CHECKPOINT);
             long unusedCount = context.snapshots().incrementAndGet();
-            hasReceivedSnapshot = false;
             return Status.OK();
         } catch (IOException | RuntimeException e) {
             if (e instanceof ServiceException refusal && refusal.reason() == ServiceException.Reason.DAMAGED) {
@@ -264,16 +257,15 @@ public final class ReplicaStateMachine extends StateMachineAdapter {
             SnapshotMeta meta = reader.load();
             LogId last = new LogId(meta.getLastIncludedIndex(), meta.getLastIncludedTerm());
             if (replica.applied() < last.getIndex()) {
-                // This takes time proportional to the data, so the old store stays open for stale reads.
+                // The files are linked, but verifying them takes long, so the old store stays open for stale reads.
                 Directories.delete(root.resolve(NEXT));
                 Directories.delete(root.resolve(OLD));
-                var unused = Stave.restore(Path.of(reader.getPath(), CHECKPOINT), root.resolve(NEXT));
+                var unused = Restore.asCheckpoint(Path.of(reader.getPath(), CHECKPOINT), root.resolve(NEXT), true);
             }
             installSnapshot(last, this::swapData);
             snapshotLacksDigests = ReplicaSnapshots.lacksDigests(reader);
             Directories.delete(root.resolve(OLD)); // also any leftover from a crash during the last install
             if (started) {
-                hasReceivedSnapshot = true;
                 // JRaft does not close the reader, which would pin these files until the next start.
                 reader.close();
             }
