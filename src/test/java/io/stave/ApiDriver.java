@@ -71,6 +71,7 @@ final class ApiDriver {
             "Cache.registerCacheEntryListener",
             "Cursor.remove",
             "Cursor.skipDamage",
+            "KeySpace.queue",
             "Stave.resumeUpload",
             "TypedRange.between",
             "TypedStave.deletePrefix",

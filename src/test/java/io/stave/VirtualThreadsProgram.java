@@ -226,6 +226,14 @@ final class VirtualThreadsProgram {
         TypedStave<String, String> typed = store.space("text").typed(CODEC, CODEC);
         driver.shared(TypedStave.class, typed);
         driver.shared(ConcurrentMap.class, typed.asMap());
+        driver.concurrently(() -> typed.asNavigableMap().pollFirstEntry());
+        DurableQueue<String> queue = store.space("queue").queue(CODEC);
+        driver.concurrently(() -> {
+            queue.add("text");
+            queue.add("text");
+            queue.lease(Duration.ofMinutes(1), Duration.ofMinutes(1)).complete();
+            return queue.poll();
+        });
         driver.shared(TypedRange.class, typed.range(null, null));
         driver.shared(TypedChanges.class, typed.changes());
         driver.fresh(TypedChanges.Cursor.class, () -> typed.changes().after(0));
