@@ -1,6 +1,7 @@
 package io.stave.crash.cluster;
 
 import io.stave.crash.cluster.TestCluster.NodeEvent;
+import java.io.Closeable;
 import java.io.IOException;
 import java.util.EnumSet;
 import java.util.List;
@@ -299,6 +300,31 @@ enum NemesisFault {
             cluster.probes.awaitDelivery(other -> other == away);
         }
     },
+    /**
+     * Heals everything, and flips a bit of a value in the data of the leader, of one node, or of two. All nodes must
+     * return the value, and the cluster must mend itself, unless two are damaged: then one gets its bit back.
+     */
+    RUN_WITH_FLIPPED_BITS(0) {
+        @Override
+        void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
+            heal(cluster, node, amount);
+            int first = amount % 3 == 0 ? cluster.leader() : node;
+            int second = cluster.operator.other(first, amount / 3);
+            if (cluster.members().size() < 3 || !cluster.members().containsAll(List.of(first, second))) {
+                return;
+            }
+            cluster.recordEvent(NodeEvent.DAMAGE);
+            try (Closeable unused = cluster.node(first).rotData(Probes.WITNESS_VALUE)) {
+                if (amount % 3 == 2) {
+                    try (Closeable unusedToo = cluster.node(second).rotData(Probes.WITNESS_VALUE)) {
+                        cluster.await(cluster.probes::allShowWitness);
+                        cluster.kill(second);
+                    }
+                }
+                cluster.heal(() -> cluster.probes.allShowWitness() && cluster.probes.noneReportsDamage());
+            }
+        }
+    },
     /** Heals everything and cuts one of the leader's links, one way or both. All nodes must keep serving. */
     RUN_WITHOUT_ONE_LINK(0) {
         @Override
@@ -346,8 +372,12 @@ enum NemesisFault {
     };
 
     /** A round ends with one of these. */
-    static final List<NemesisFault> ENDINGS =
-            List.of(RUN_WITHOUT_ONE_NODE, RUN_WITHOUT_ONE_NODE, RUN_WITHOUT_ONE_LINK, RUN_AFTER_TWO_FAILURES);
+    static final List<NemesisFault> ENDINGS = List.of(
+            RUN_WITH_FLIPPED_BITS,
+            RUN_WITHOUT_ONE_NODE,
+            RUN_WITHOUT_ONE_NODE,
+            RUN_WITHOUT_ONE_LINK,
+            RUN_AFTER_TWO_FAILURES);
 
     /** Every round includes these, so that the cluster can make progress. */
     static final Set<NemesisFault> REPAIRS = EnumSet.of(START, RESUME, HEAL_NETWORK, HEAL_CLOCK, HEAL_DISK);

@@ -178,6 +178,13 @@ final class Probes {
         return cluster.members().stream().allMatch(this::showsWitness);
     }
 
+    /** Whether every member responds, and knows of no damaged replica. */
+    boolean noneReportsDamage() {
+        return cluster.members().stream()
+                .map(node -> cluster.ask(node, "GET", "/api/v1/status"))
+                .allMatch(status -> !status.isEmpty() && !status.contains("damaged data"));
+    }
+
     /** Whether a node returns the witness from its own disk. It may fail the read but not return another value. */
     boolean showsWitness(int node) {
         Response response;

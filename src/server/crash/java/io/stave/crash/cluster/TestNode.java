@@ -5,6 +5,7 @@ import io.stave.crashtest.runner.Jvm;
 import io.stave.crashtest.runner.Scratch;
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.cluster.node.NodeFile;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -14,7 +15,9 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
@@ -248,6 +251,39 @@ final class TestNode {
         } catch (NoSuchFileException | UncheckedIOException e) {
             // The server has deleted a file in the meantime; the rest is left unchanged.
         }
+    }
+
+    /**
+     * Like {@link #rot}, but spares the Raft log. Closing the result flips the bits back, so that no copy that went
+     * unread is found during a later fault.
+     */
+    Closeable rotData(byte[] bytes) throws IOException {
+        hadBadDisk = true;
+        String sought = new String(bytes, StandardCharsets.ISO_8859_1);
+        Map<FileChannel, Integer> flipped = new HashMap<>();
+        try (Stream<Path> all = Files.walk(data())) {
+            for (Path file : all.filter(TestNode::isDataSegment).toList()) {
+                int place = Files.readString(file, StandardCharsets.ISO_8859_1).lastIndexOf(sought);
+                if (place >= 0) {
+                    FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE);
+                    flipped.put(channel, place);
+                    int unused = channel.write(ByteBuffer.wrap(new byte[] {(byte) (bytes[0] ^ 1)}), place);
+                }
+            }
+        } catch (NoSuchFileException | UncheckedIOException e) {
+            // The server has deleted a file in the meantime; the rest is left unchanged.
+        }
+        return () -> {
+            for (Map.Entry<FileChannel, Integer> bit : flipped.entrySet()) {
+                try (FileChannel channel = bit.getKey()) {
+                    int unused = channel.write(ByteBuffer.wrap(bytes, 0, 1), bit.getValue());
+                }
+            }
+        };
+    }
+
+    private static boolean isDataSegment(Path file) {
+        return file.toString().endsWith(".seg") && file.getParent().endsWith("data");
     }
 
     /** Flips a bit in one file of the stopped node. */

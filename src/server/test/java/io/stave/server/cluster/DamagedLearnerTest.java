@@ -21,11 +21,11 @@ class DamagedLearnerTest extends TestNodes {
     }
 
     @Test
-    void corruptLearnerIsStoppedEvenIfTheClusterHasOnlyOneVoter() throws IOException {
+    void learnerWithACorruptLogIsStoppedEvenIfTheClusterHasOnlyOneVoter() throws IOException {
         join();
         until(() -> nodes.stream().allMatch(node -> node.member().learners().size() == 1));
         LocalShard learner = nodes.get(1).shards().home();
-        learner.context().damaged("a flipped bit");
+        learner.context().damage().foundInLog("a flipped bit");
         until(learner.supervisor()::isStopped);
         assertTrue(learner.supervisor().problem().contains("a flipped bit"));
         assertEquals(1, runOnce(0, new Add(key("after"), 1)));

@@ -17,6 +17,7 @@ import io.stave.Entry;
 import io.stave.Options;
 import io.stave.Snapshot;
 import io.stave.Stave;
+import io.stave.StaveException;
 import io.stave.StoreIOException;
 import io.stave.server.cluster.group.ReplicaStateMachine;
 import io.stave.server.cluster.machine.NodeHost;
@@ -41,6 +42,7 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -374,7 +376,7 @@ class MembersTest {
     }
 
     @Test
-    void replicaThatReadsCorruptDataIsStopped() throws IOException {
+    void replicaThatAComparisonFindsCorruptIsRebuilt() throws IOException {
         byte[] value = bytes("a value that is long enough to be found in a file");
         NODES.get(0)
                 .execute(ServiceTransaction.of(new Put(KEY, value)), Consistency.ALL)
@@ -391,9 +393,16 @@ class MembersTest {
         NODES.set(damaged, open(damaged));
         until(() -> stateSeenBy(0, damaged).answers());
         NODES.get((damaged + 1) % COUNT).compare().join();
-        until(() -> stateSeenBy((damaged + 1) % COUNT, damaged).problem().contains("join again"));
-        assertThrows(ServiceException.class, () -> NODES.get(damaged).upload(KEY, Consistency.ONE));
-        wipeAndRejoin(damaged);
+        until(() -> {
+            try {
+                return Arrays.equals(
+                        value, NODES.get(damaged).member().replica().get(KEY).bytes());
+            } catch (ServiceException | StaveException stillDamaged) {
+                return false;
+            }
+        });
+        until(() -> stateSeenBy(0, damaged).problem().isEmpty()
+                && NODES.get(damaged).health().ready());
     }
 
     private static void wipeAndRejoin(int node) throws IOException {

@@ -324,7 +324,7 @@ class ShardReplicasTest extends TestNodes {
         useFreshCluster();
         splitInto(1);
         until(() -> hasShard(nodes.get(0), 2));
-        replica(0).context().damaged("a flipped bit");
+        replica(0).context().damage().foundInData("a flipped bit");
         assertEquals(
                 "shard 2: its disk has returned damaged data: a flipped bit",
                 ShardState.of(replica(0)).problem());

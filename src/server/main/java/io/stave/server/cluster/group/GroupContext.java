@@ -4,7 +4,6 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.server.cluster.machine.DiskSpaceGuard;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * Everything that a node keeps for one Raft group, apart from the running {@link RaftMember}, whose restarts it
@@ -17,7 +16,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * @param clock the log time, by which the group's keys expire
  * @param snapshots the number of snapshots taken to compact the log
  * @param snapshotBytes the snapshot bytes received
- * @param damage describes corruption found in the replica or its snapshot; empty if none
+ * @param damage the corruption found in the replica
  * @param onSplit called on the apply thread when the group has given up slots in a split
  */
 public record GroupContext(
@@ -31,7 +30,7 @@ public record GroupContext(
         ReplicaDigestCheck comparison,
         AtomicLong snapshots,
         AtomicLong snapshotBytes,
-        AtomicReference<String> damage,
+        ReplicaDamage damage,
         Runnable onSplit) {
 
     /**
@@ -51,7 +50,7 @@ public record GroupContext(
                 new ReplicaDigestCheck(),
                 new AtomicLong(),
                 new AtomicLong(),
-                new AtomicReference<>(""),
+                new ReplicaDamage(),
                 onSplit);
     }
 
@@ -64,10 +63,6 @@ public record GroupContext(
         if (millis != 0 && leader.equals(leadership.leader())) {
             clock.onLeaderTime(millis); // no latency correction, so never ahead of the leader
         }
-    }
-
-    public void damaged(String what) {
-        damage.set("its disk has returned damaged data: " + what);
     }
 
     /** The group id in JRaft. */

@@ -20,11 +20,14 @@ import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.ServiceTransaction.Outcome;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -75,6 +78,9 @@ public final class RaftMember implements AutoCloseable {
 
     private int snapshotTicks;
     private volatile boolean snapshotPinsGarbage;
+
+    /** Whether a follower is waiting for a newer snapshot. */
+    private final AtomicBoolean snapshotRequested = new AtomicBoolean();
 
     /** Seconds without a leader since this node was one; negative if another node was the last leader. */
     private int leaderlessSeconds = -1;
@@ -165,7 +171,7 @@ public final class RaftMember implements AutoCloseable {
             RaftLog entries =
                     context.node().log().of(context.number(), context.node().maintenance());
             entries.protectApplied(replica::applied);
-            entries.onDamage(context::damaged);
+            entries.onDamage(context.damage()::foundInLog);
             ReplicaStateMachine stateMachine =
                     new ReplicaStateMachine(context, replica, starting::getLastAppliedLogIndex);
             stateMachine.files().recover();
@@ -329,9 +335,13 @@ public final class RaftMember implements AutoCloseable {
         boolean wait = (catchingUp || joining.get() > 0) && !urgent;
         long bytes = entries.appended();
         long index = entries.getLastLogIndex();
+        boolean requested = snapshotRequested.getAndSet(false);
         boolean now = urgent
                 ? snapshotTicks++ % SECONDS_BETWEEN_SNAPSHOTS == 0
-                : !wait && (bytes - bytesBefore > MAX_LOG_BYTES || index - entriesBefore > MAX_LOG_ENTRIES);
+                : !wait
+                        && (requested
+                                || bytes - bytesBefore > MAX_LOG_BYTES
+                                || index - entriesBefore > MAX_LOG_ENTRIES);
         // The margin also governs JRaft's periodic snapshots.
         int next =
                 wait ? Integer.MAX_VALUE : now || urgent || snapshotPinsGarbage ? 0 : RaftNodeOptions.SNAPSHOT_ENTRIES;
@@ -343,6 +353,21 @@ public final class RaftMember implements AutoCloseable {
             bytesBefore = bytes;
             entriesBefore = index;
             snapshot();
+        }
+    }
+
+    /**
+     * Returns whether the latest snapshot includes an entry after this one. If not, the next tick starts a snapshot.
+     */
+    public boolean offerSnapshotAfter(long index) {
+        try {
+            boolean isNewEnough = ReplicaSnapshots.lastIndex(context.root()) > index;
+            if (!isNewEnough) {
+                snapshotRequested.set(true);
+            }
+            return isNewEnough;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

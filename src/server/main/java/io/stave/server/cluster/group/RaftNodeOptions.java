@@ -10,6 +10,7 @@ import com.alipay.sofa.jraft.storage.LogStorage;
 import com.alipay.sofa.jraft.storage.SnapshotStorage;
 import com.alipay.sofa.jraft.util.Endpoint;
 import io.stave.server.cluster.members.PeerMonitor;
+import io.stave.server.cluster.wire.FollowerMode;
 import io.stave.server.cluster.wire.PeerNetwork;
 import java.nio.file.Path;
 import java.util.List;
@@ -17,11 +18,10 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /** The options of a JRaft node, extended with the network that carries its messages. */
-public final class RaftNodeOptions extends NodeOptions {
+public final class RaftNodeOptions extends NodeOptions implements FollowerMode.Source {
 
     /** The election timeout of the home group. */
     static final int ELECTION_MILLIS = 1_000;
@@ -58,16 +58,15 @@ public final class RaftNodeOptions extends NodeOptions {
     private final PeerNetwork network;
     private final Supplier<List<PeerId>> members;
     private final int leaseMillis;
-    private final AtomicLong snapshotBytes;
+    private final GroupContext context;
 
     /** The deadlines of voters being added, by peer id. */
     private final Map<String, Long> catchUpDeadlines = new ConcurrentHashMap<>();
 
-    private RaftNodeOptions(
-            PeerNetwork network, Supplier<List<PeerId>> members, int leaseMillis, AtomicLong snapshotBytes) {
-        this.snapshotBytes = snapshotBytes;
+    private RaftNodeOptions(GroupContext context, PeerNetwork network, Supplier<List<PeerId>> members) {
+        this.context = context;
         this.network = network;
-        this.leaseMillis = leaseMillis;
+        this.leaseMillis = electionMillis(context) * 9 / 10;
         this.members = members;
     }
 
@@ -92,8 +91,7 @@ public final class RaftNodeOptions extends NodeOptions {
         // which in turn waits for JRaft. Listener preserves the order of entries instead.
         raft.setReplicatorPipeline(false);
         raft.setMaxLogsInMemoryBytes(PeerNetwork.MAX_QUEUE_BYTES);
-        RaftNodeOptions options =
-                new RaftNodeOptions(network, members, electionMillis(context) * 9 / 10, context.snapshotBytes());
+        RaftNodeOptions options = new RaftNodeOptions(context, network, members);
         options.setRaftOptions(raft);
         options.setSnapshotThrottle(context.node().throttle());
         options.setElectionTimeoutMs(ELECTION_MILLIS);
@@ -122,7 +120,7 @@ public final class RaftNodeOptions extends NodeOptions {
                         context.node().throttle(),
                         raft,
                         context.node().maintenance(),
-                        context::damaged);
+                        context.damage()::foundInData);
             }
         });
         // The configuration comes from the log or a snapshot. A node that has lost its disk has none, so it does not
@@ -167,7 +165,7 @@ public final class RaftNodeOptions extends NodeOptions {
 
     /** Counts a received snapshot chunk. */
     void received(int bytes) {
-        long unused = snapshotBytes.addAndGet(bytes);
+        long unused = context.snapshotBytes().addAndGet(bytes);
     }
 
     /**
@@ -186,6 +184,11 @@ public final class RaftNodeOptions extends NodeOptions {
         long overdue = deadline == null ? 0 : System.nanoTime() - deadline;
         // Only for a while: a voter that caught up at the last moment may be needed to commit the change.
         return overdue > 0 && overdue < CATCH_UP_NANOS + CATCH_UP_NANOS / 2;
+    }
+
+    @Override
+    public FollowerMode followerMode(long term) {
+        return context.damage().followerMode(term);
     }
 
     PeerNetwork network() {

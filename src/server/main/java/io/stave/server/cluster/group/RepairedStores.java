@@ -1,7 +1,6 @@
 package io.stave.server.cluster.group;
 
 import com.alipay.sofa.jraft.entity.PeerId;
-import com.alipay.sofa.jraft.storage.snapshot.Snapshot;
 import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.Stave;
@@ -23,9 +22,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.Map;
-import java.util.stream.Stream;
 
 /**
  * Recovers what {@code stave repair} has dropped from a node's replicas. A replica is the result of its snapshot and
@@ -72,7 +69,7 @@ public final class RepairedStores {
         Directories.delete(next);
         try {
             // This verifies the snapshot, which shares its older files with the data, and so perhaps the damage.
-            var unused = Stave.restore(lastSnapshot(replica).resolve(ReplicaStateMachine.CHECKPOINT), next);
+            var unused = Stave.restore(ReplicaSnapshots.last(replica).resolve(ReplicaStateMachine.CHECKPOINT), next);
         } catch (StaveException | IOException e) {
             Directories.delete(next);
             LOG.log(
@@ -152,17 +149,5 @@ public final class RepairedStores {
     private static Stave openUnchanged(Path store) {
         return Stave.open(
                 store, Options.defaults().mergePolicy(MergePolicy.manual()).clock(InstantSource.fixed(Instant.EPOCH)));
-    }
-
-    private static Path lastSnapshot(Path replica) throws IOException {
-        String prefix = Snapshot.JRAFT_SNAPSHOT_PREFIX;
-        Path snapshots = Path.of(RaftNodeOptions.snapshots(replica));
-        try (Stream<Path> found = Files.list(snapshots)) {
-            return found.map(snapshot -> snapshot.getFileName().toString())
-                    .filter(name -> name.matches(prefix + "\\d+"))
-                    .max(Comparator.comparingLong(name -> Long.parseLong(name.substring(prefix.length()))))
-                    .map(snapshots::resolve)
-                    .orElseThrow(() -> new IOException(snapshots + " is empty"));
-        }
     }
 }

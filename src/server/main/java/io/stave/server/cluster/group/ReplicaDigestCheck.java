@@ -137,7 +137,7 @@ public final class ReplicaDigestCheck {
         } catch (CancellationException e) {
             // Superseded by a newer check.
         } catch (CorruptionException e) {
-            // The store has notified its listener, which stops this node.
+            // The store has notified its listener, which has this replica rebuilt.
             last = new Result(index, "");
         } catch (StaveException e) {
             last = new Result(index, "");

@@ -34,6 +34,7 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -231,6 +232,24 @@ final class ReplicaSnapshots extends LocalSnapshotStorage {
             throw new IOException("the snapshot up to entry " + index + " could not be stored in " + directory);
         }
         deletePartial(index);
+    }
+
+    /** The directory of a replica's latest snapshot. */
+    static Path last(Path replica) throws IOException {
+        return Path.of(RaftNodeOptions.snapshots(replica), Snapshot.JRAFT_SNAPSHOT_PREFIX + lastIndex(replica));
+    }
+
+    /** The last entry that a replica's latest snapshot includes. */
+    static long lastIndex(Path replica) throws IOException {
+        String prefix = Snapshot.JRAFT_SNAPSHOT_PREFIX;
+        Path snapshots = Path.of(RaftNodeOptions.snapshots(replica));
+        try (Stream<Path> found = Files.list(snapshots)) {
+            return found.map(snapshot -> snapshot.getFileName().toString())
+                    .filter(name -> name.matches(prefix + "\\d+"))
+                    .mapToLong(name -> Long.parseLong(name.substring(prefix.length())))
+                    .max()
+                    .orElseThrow(() -> new IOException(snapshots + " is empty"));
+        }
     }
 
     /** Registers the files in a subdirectory of the snapshot with JRaft, along with their digests. */

@@ -215,7 +215,7 @@ public final class ReplicaStateMachine extends StateMachineAdapter {
             return Status.OK();
         } catch (IOException | RuntimeException e) {
             if (e instanceof ServiceException refusal && refusal.reason() == ServiceException.Reason.DAMAGED) {
-                context.damaged(String.valueOf(e.getMessage()));
+                context.damage().foundInData(String.valueOf(e.getMessage()));
             }
             return failed("cannot take a snapshot", e);
         }
@@ -289,6 +289,12 @@ public final class ReplicaStateMachine extends StateMachineAdapter {
             LOG.log(Level.INFO, "installing a snapshot up to log index " + index);
             replica.replace(exchange);
             replica.skipTo(index);
+            if (context.damage().replaced(context.node().machine().nanos())) {
+                LOG.log(
+                        Level.WARNING,
+                        "this node has rebuilt its damaged replica of " + GroupContext.displayName(context.number())
+                                + ". Check its disk");
+            }
             context.onSplit().run();
         }
     }

@@ -8,6 +8,7 @@ import io.stave.server.cluster.group.ReplicaDigestCheck.Result;
 import io.stave.server.cluster.machine.DiskSpaceGuard;
 import io.stave.server.cluster.route.LocalShard;
 import io.stave.server.cluster.route.MemberSupervisor;
+import io.stave.server.cluster.wire.ControlClient;
 import io.stave.server.service.MemberState.Data;
 import java.util.Collection;
 import java.util.Comparator;
@@ -19,7 +20,7 @@ import java.util.function.Predicate;
 
 /**
  * Checks the peers' status reports for one Raft group that has a replica on this node, and reacts to a missing leader,
- * low disk space, followers that need a snapshot, and diverged data. Confined to the polling thread.
+ * low disk space, followers that need a snapshot, and damaged or diverged data. Confined to the polling thread.
  */
 final class GroupMonitor {
 
@@ -48,12 +49,14 @@ final class GroupMonitor {
 
     private final LocalShard shard;
     private final GroupContext context;
+    private final DamageResponse damage;
     private int lowSpaceSeconds;
 
     /** How many times in a row the presumed leader has reported that it is not the leader. */
     private int leaderDenials;
 
-    GroupMonitor(LocalShard shard) {
+    GroupMonitor(LocalShard shard, ControlClient control) {
+        this.damage = new DamageResponse(shard, control);
         this.shard = shard;
         this.context = shard.context();
     }
@@ -142,9 +145,9 @@ final class GroupMonitor {
         }
         long well = voters.stream().filter(PeerStatus::isWell).count();
         int all = voters.size() + (shard.member().isVoter() ? 1 : 0);
-        if (well > all / 2 && !supervisor.damage().isEmpty()) {
-            supervisor.quarantine(supervisor.damage());
-        }
+        damage.tick(well > all / 2, () -> {
+            boolean unused = transferLeadership(others, other -> true, "its data is damaged");
+        });
         boolean tight =
                 context.space().refusal() != null; // a comparison's snapshot pins files that merges would delete
         if (shard.member().isLeader() && comparison.isDue() && !tight) {

@@ -7,6 +7,7 @@ import io.stave.server.cluster.members.GroupMonitor.PeerStatus;
 import io.stave.server.cluster.route.LocalShard;
 import io.stave.server.cluster.route.ShardState;
 import io.stave.server.cluster.route.Shards;
+import io.stave.server.cluster.wire.ControlClient;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +26,7 @@ final class GroupMonitors {
     private record Waiting(long after, CompletableFuture<@Nullable Void> done) {}
 
     private final Shards shards;
+    private final ControlClient control;
     private final GroupContext context;
     private final GroupMonitor home;
 
@@ -33,10 +35,11 @@ final class GroupMonitors {
 
     private final Queue<Waiting> waiting = new ConcurrentLinkedQueue<>();
 
-    GroupMonitors(Shards shards) {
+    GroupMonitors(Shards shards, ControlClient control) {
+        this.control = control;
         this.shards = shards;
         this.context = shards.home().context();
-        this.home = new GroupMonitor(shards.home());
+        this.home = new GroupMonitor(shards.home(), control);
     }
 
     /** Called once per second, by one thread. */
@@ -58,7 +61,8 @@ final class GroupMonitors {
             all.stream()
                     .filter(peer -> !peer.equals(shard.context().self()))
                     .forEach(peer -> members.putIfAbsent(peer, SILENT));
-            watches.computeIfAbsent(number, unused -> new GroupMonitor(shard)).tick(members);
+            watches.computeIfAbsent(number, unused -> new GroupMonitor(shard, control))
+                    .tick(members);
         }
     }
 

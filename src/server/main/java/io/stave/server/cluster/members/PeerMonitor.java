@@ -93,7 +93,7 @@ public final class PeerMonitor implements AutoCloseable {
         this.self = context.self();
         this.control = control;
         this.supervisor = shards.home().supervisor();
-        this.groups = new GroupMonitors(shards);
+        this.groups = new GroupMonitors(shards, control);
         this.progress = new LocalStallDetector(self.getEndpoint());
         this.report = new ReportBuilder(shards, membership, network, progress);
         this.list = new ClusterStatus(context, this::votes);

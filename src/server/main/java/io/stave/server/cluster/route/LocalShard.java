@@ -30,6 +30,7 @@ import io.stave.server.service.Value;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -46,6 +47,9 @@ public final class LocalShard implements ShardHandle, KeyEventSource.Watched, Au
      * detected sooner.
      */
     private static final int UNREADY_MILLIS = 3_000;
+
+    /** A follower that is being rebuilt repeats its request every second. */
+    private static final int SNAPSHOT_OFFER_SECONDS = 5;
 
     /** A no-op entry that carries the current log time to all replicas. */
     private static final ServiceTransaction TICK = new ServiceTransaction(List.of(), List.of(), false, null);
@@ -77,6 +81,9 @@ public final class LocalShard implements ShardHandle, KeyEventSource.Watched, Au
     private CompletableFuture<?> ticking = CompletableFuture.completedFuture(null);
 
     private volatile boolean catchingUp;
+
+    /** The remaining seconds for which a damaged follower is assumed to be receiving the snapshot. */
+    private final AtomicInteger offerSeconds = new AtomicInteger();
 
     /** The snapshot bytes that this replica had received when it was last known to be up to date. */
     private volatile long restoredBytes;
@@ -120,14 +127,15 @@ public final class LocalShard implements ShardHandle, KeyEventSource.Watched, Au
     }
 
     /**
-     * Whether this shard replica is catching up from a snapshot while a peer leads. That takes time proportional to the
-     * data, so requests should go to the peers.
+     * Whether this replica is being rebuilt, or is a shard's and is catching up from a snapshot while a peer leads.
+     * That takes time proportional to the data, so requests should go to the peers.
      */
     boolean isRestoring() {
-        return context.snapshotBytes().get() != restoredBytes
-                && context.number() != GroupContext.HOME
-                && !leads()
-                && member().leader() != null;
+        return context.damage().isRebuilding()
+                || (context.snapshotBytes().get() != restoredBytes
+                        && context.number() != GroupContext.HOME
+                        && !leads()
+                        && member().leader() != null);
     }
 
     private void checkRestored() {
@@ -450,9 +458,22 @@ public final class LocalShard implements ShardHandle, KeyEventSource.Watched, Au
         catchingUp = wanted;
     }
 
+    /** Returns whether this leader has a snapshot that includes an entry after this one, and otherwise prepares one. */
+    boolean offerSnapshotAfter(long index) {
+        if (!leads()) {
+            return false;
+        }
+        // An idle group needs an entry for the snapshot to include, and one for the follower to reject.
+        var unused = toLeader.execute(TICK);
+        boolean offers = member().offerSnapshotAfter(index);
+        offerSeconds.set(offers ? SNAPSHOT_OFFER_SECONDS : 0);
+        return offers;
+    }
+
     /** Called once per second. */
     public void tick() {
-        supervisor.tick(catchingUp);
+        boolean offers = offerSeconds.getAndUpdate(seconds -> Math.max(0, seconds - 1)) > 0;
+        supervisor.tick(catchingUp || offers);
         refreshMembership();
         context.node().workers().execute(this::recount);
         toLeader.checkContact();

@@ -10,6 +10,7 @@ import io.stave.server.cluster.group.RaftMember;
 import io.stave.server.cluster.group.ReplicaStateMachine;
 import io.stave.server.cluster.node.ShardDirectories;
 import io.stave.server.cluster.route.ReplicaProtocol.ReplicaChange;
+import io.stave.server.cluster.route.ReplicaProtocol.SnapshotRequest;
 import io.stave.server.cluster.wire.ControlMessage.Done;
 import io.stave.server.cluster.wire.ControlMessage.Empty;
 import io.stave.server.cluster.wire.ControlPlane;
@@ -360,6 +361,14 @@ public final class LocalShards implements AutoCloseable {
         control.serve(
                 ReplicaProtocol.PREPARE_SPLIT,
                 request -> CompletableFuture.supplyAsync(() -> prepareSplit(request.shard()), node.workers()));
+        control.serve(
+                ReplicaProtocol.SNAPSHOT,
+                request -> CompletableFuture.supplyAsync(() -> offerSnapshot(request), node.workers()));
+    }
+
+    private Done offerSnapshot(SnapshotRequest request) {
+        LocalShard shard = request.group() == GroupContext.HOME ? home : open.get(request.group());
+        return new Done(shard != null && shard.offerSnapshotAfter(request.after()));
     }
 
     private Done prepareSplit(int number) {

@@ -19,12 +19,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
 /**
  * Keeps a local Raft member running. It restarts the member after an error, waits while the disk is full, and stops it
- * permanently if its data is found to be wrong.
+ * permanently if its data is found to be wrong and cannot be rebuilt.
  */
 public final class MemberSupervisor implements AutoCloseable {
 
@@ -39,6 +38,14 @@ public final class MemberSupervisor implements AutoCloseable {
     private static final String REMEDY = "; it no longer serves requests. Remove it from the cluster, empty its "
             + "directory, and let it join again";
 
+    /** The advice for a damaged replica whose peers cannot do without it. */
+    private static final String NO_MAJORITY =
+            "; it can be rebuilt only while the other replicas are a healthy majority."
+                    + " Start those that are down. If they are damaged too, or too few, stop one damaged node at a time, run"
+                    + " 'stave repair' on its store, and start it again";
+
+    private static final String REBUILDING = "; it is being rebuilt from the leader, and its peers serve its requests";
+
     private final GroupContext context;
     private final RaftMember.Starter starter;
     private final TransactionLog log;
@@ -46,7 +53,7 @@ public final class MemberSupervisor implements AutoCloseable {
     private final StoreListener stores = new StoreListener() {
         @Override
         public void corrupted(CorruptionException met) {
-            context.damaged(String.valueOf(met.getMessage()));
+            context.damage().foundInData(String.valueOf(met.getMessage()));
         }
     };
 
@@ -57,6 +64,8 @@ public final class MemberSupervisor implements AutoCloseable {
 
     /** Why the member is temporarily down; empty if it is running. */
     private volatile String failure = "";
+
+    private volatile boolean lacksMajority;
 
     /** Whether this node has been removed from the cluster. */
     private volatile boolean left;
@@ -145,7 +154,11 @@ public final class MemberSupervisor implements AutoCloseable {
 
     /** Why the member is not working; empty if it is. */
     public String problem() {
-        return !stopReason.isEmpty() ? stopReason + remedy() : !failure.isEmpty() ? failure : member.problem();
+        if (!stopReason.isEmpty()) {
+            return stopReason + remedy();
+        }
+        String problem = failure.isEmpty() ? member.problem() : failure;
+        return problem.isEmpty() && context.damage().isRebuilding() ? damage() + REBUILDING : problem;
     }
 
     /** Whether the member was stopped permanently. */
@@ -155,7 +168,13 @@ public final class MemberSupervisor implements AutoCloseable {
 
     /** Describes the corruption found on disk; empty if none. */
     public String damage() {
-        String damage = Objects.requireNonNull(context.damage().get());
+        String inLog = logDamage();
+        return inLog.isEmpty() ? context.damage().inData() : inLog;
+    }
+
+    /** Describes the corruption found in the Raft log, which no snapshot mends; empty if none. */
+    public String logDamage() {
+        String damage = context.damage().inLog();
         return damage.isEmpty() && context.number() == GroupContext.HOME
                 ? context.node().log().damage()
                 : damage;
@@ -167,7 +186,20 @@ public final class MemberSupervisor implements AutoCloseable {
      */
     public String reportedProblem() {
         String problem = problem();
-        return problem.isEmpty() ? damage() : problem;
+        String damage = damage();
+        return !problem.isEmpty() ? problem : lacksMajority && !damage.isEmpty() ? damage + NO_MAJORITY : damage;
+    }
+
+    /** Records whether this replica is damaged, and has waited in vain for a healthy majority. */
+    public void lacksMajority(boolean lacks) {
+        boolean isNew = lacks && !lacksMajority;
+        lacksMajority = lacks;
+        if (isNew) {
+            LOG.log(
+                    Level.ERROR,
+                    "this node's replica of " + GroupContext.displayName(context.number()) + " keeps running although "
+                            + damage() + NO_MAJORITY);
+        }
     }
 
     public StoreHealth health() {

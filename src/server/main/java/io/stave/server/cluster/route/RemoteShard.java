@@ -27,7 +27,9 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntSupplier;
@@ -191,7 +193,7 @@ public final class RemoteShard implements ShardHandle {
         T decode(DataInputStream in) throws IOException;
     }
 
-    /** Tries the replicas in turn until one responds, which is safe for reads. */
+    /** Tries the replicas in turn until one responds with intact data, which is safe for reads. */
     @SuppressWarnings("EnumOrdinal") // the ordinal is the encoding
     private <T> CompletableFuture<T> read(
             byte what, Consistency consistency, byte[] wanted, long millis, Deadline deadline, Decoder<T> decoder) {
@@ -200,6 +202,7 @@ public final class RemoteShard implements ShardHandle {
         System.arraycopy(wanted, 0, bytes, 1, wanted.length);
         ByteString request = UnsafeByteOperations.unsafeWrap(bytes);
         AtomicInteger tries = new AtomicInteger();
+        Set<Endpoint> damaged = ConcurrentHashMap.newKeySet();
         return Retry.until(
                 deadline.within(contact().timeoutMillis()),
                 () -> {
@@ -209,9 +212,15 @@ public final class RemoteShard implements ShardHandle {
                         return CompletableFuture.completedFuture(Attempt.retry());
                     }
                     Endpoint node = known.get(tries.getAndIncrement() % known.size());
-                    return client.send(node, what, request, millis)
-                            .handle((reply, failure) ->
-                                    failure != null ? Attempt.retry() : decode(node, reply, decoder));
+                    return client.send(node, what, request, millis).handle((reply, failure) -> {
+                        Attempt<T> attempt = failure != null ? Attempt.retry() : decode(node, reply, decoder);
+                        if (attempt instanceof Attempt.Failed<T> failed
+                                && failed.error().reason() == Reason.DAMAGED) {
+                            damaged.add(node);
+                            return damaged.containsAll(known) ? attempt : Attempt.<T>retry();
+                        }
+                        return attempt;
+                    });
                 },
                 () -> new ServiceException(
                         Reason.UNAVAILABLE, "no replica of " + GroupContext.displayName(client.group()) + " responds"));

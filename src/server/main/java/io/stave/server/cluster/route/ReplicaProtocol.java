@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The RPCs with which the cluster's controller creates and deletes shard replicas, changes a shard's membership and
- * transfers its leadership. {@link LocalShards} serves them.
+ * transfers its leadership, and with which a damaged replica asks for a snapshot. {@link LocalShards} serves them.
  */
 public final class ReplicaProtocol {
 
@@ -40,7 +40,27 @@ public final class ReplicaProtocol {
     public static final ControlRpc<ReplicaChange, Done> PREPARE_SPLIT =
             new ControlRpc<>("prepare-split", ReplicaChange::decode, Done::decode);
 
+    /**
+     * Asks a group's leader for a snapshot that a damaged replica can be rebuilt from, and whether it has one. Releases
+     * up to 0.9 reject it.
+     */
+    public static final ControlRpc<SnapshotRequest, Done> SNAPSHOT =
+            new ControlRpc<>("snapshot", SnapshotRequest::decode, Done::decode);
+
     private ReplicaProtocol() {}
+
+    /** Asks for a snapshot of a group that includes an entry after this index. */
+    public record SnapshotRequest(int group, long after) implements ControlMessage {
+
+        @Override
+        public Struct encode() {
+            return Fields.of("group", group, "after", after);
+        }
+
+        public static SnapshotRequest decode(Struct fields) {
+            return new SnapshotRequest((int) Fields.number(fields, "group"), Fields.number(fields, "after"));
+        }
+    }
 
     /**
      * Names a replica of a shard.

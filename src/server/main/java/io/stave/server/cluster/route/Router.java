@@ -61,10 +61,31 @@ public final class Router {
     }
 
     public CompletableFuture<@Nullable Value> get(NamespacedKey key, Consistency consistency) {
-        return retryIfMoved(deadline -> {
-            ShardHandle shard = shards.shard(shardNumber(key));
-            return shard.get(key, consistency, deadline).thenApply(value -> recordLocation(value, shard, key));
+        return retryIfMoved(
+                deadline -> this.<@Nullable Value>read(shardNumber(key), shard -> shard.get(key, consistency, deadline)
+                        .thenApply(value -> recordLocation(value, shard, key))));
+    }
+
+    /** Reads from a shard, and from the other replicas if the local one turns out to be damaged. */
+    private <T extends @Nullable Object> CompletableFuture<T> read(
+            int number, Function<ShardHandle, CompletableFuture<T>> read) {
+        ShardHandle shard = shards.shard(number);
+        CompletableFuture<T> first = invoke(() -> read.apply(shard));
+        if (!(shard instanceof LocalShard) || (first.isDone() && !first.isCompletedExceptionally())) {
+            return first;
+        }
+        return first.exceptionallyCompose(failure -> {
+            ShardHandle peers = isDamaged(failure) ? shards.peers(number) : null;
+            return peers == null
+                    ? CompletableFuture.failedFuture(failure)
+                    : read.apply(peers)
+                            .exceptionallyCompose(
+                                    again -> CompletableFuture.failedFuture(isMoved(again) ? again : failure));
         });
+    }
+
+    private static boolean isDamaged(Throwable failure) {
+        return ServiceException.refusal(ServiceException.cause(failure)).reason() == Reason.DAMAGED;
     }
 
     public CompletableFuture<Outcome> execute(ServiceTransaction transaction, Consistency consistency) {
@@ -77,9 +98,16 @@ public final class Router {
                 deadline -> execute(shardOf(transaction), transaction, Consistency.QUORUM, deadline.within(millis)));
     }
 
-    private ShardHandle shardOf(ServiceTransaction transaction) {
+    private int shardOf(ServiceTransaction transaction) {
         ShardMap map = shards.map();
-        return map.isSharded() ? shards.shard(map.of(Slots.of(transaction))) : shards.home();
+        return map.isSharded() ? map.of(Slots.of(transaction)) : GroupContext.HOME;
+    }
+
+    private CompletableFuture<Outcome> execute(
+            int number, ServiceTransaction transaction, Consistency consistency, Deadline deadline) {
+        return transaction.onlyReads()
+                ? read(number, shard -> execute(shard, transaction, consistency, deadline))
+                : execute(shards.shard(number), transaction, consistency, deadline);
     }
 
     private static CompletableFuture<Outcome> execute(
@@ -112,7 +140,7 @@ public final class Router {
         int number = transaction.commands().isEmpty()
                 ? GroupContext.HOME
                 : shardNumber(transaction.commands().get(0).key());
-        return invoke(() -> execute(shards.shard(number), transaction, consistency, deadline()))
+        return invoke(() -> execute(number, transaction, consistency, deadline()))
                 // Keys in several slots may now span shards. The retry then fails, and the caller sends them one by
                 // one.
                 .exceptionallyCompose(failure ->
@@ -187,7 +215,8 @@ public final class Router {
         return retryIfMoved(deadline -> {
             List<CompletableFuture<T>> responses = new ArrayList<>();
             for (Part part : shards.map().shards()) {
-                responses.add(shards.shard(part.number()).ask(query.apply(part.slots()), consistency, deadline));
+                responses.add(
+                        read(part.number(), shard -> shard.ask(query.apply(part.slots()), consistency, deadline)));
             }
             return CompletableFuture.allOf(responses.toArray(CompletableFuture<?>[]::new))
                     .thenApply(all ->
@@ -301,13 +330,14 @@ public final class Router {
 
     /**
      * Reads a chunked value. If the shard splits or its local replica is removed meanwhile, the read continues where
-     * the chunks are now.
+     * the chunks are now. After a damaged chunk, it continues on the other replicas.
      */
     private final class RelocatingDownload implements Download {
         private final Value value;
         private final int slot;
         private ShardHandle shard;
         private Download download;
+        private boolean metDamage;
         private boolean closed;
 
         RelocatingDownload(Value value, ChunkLocation place) {
@@ -321,8 +351,9 @@ public final class Router {
         public CompletableFuture<byte[]> read(long position, int length) {
             Download now = current();
             return now.read(position, length)
-                    .exceptionallyCompose(failure ->
-                            relocate(now) ? read(position, length) : CompletableFuture.failedFuture(failure));
+                    .exceptionallyCompose(failure -> relocate(now, isDamaged(failure))
+                            ? read(position, length)
+                            : CompletableFuture.failedFuture(failure));
         }
 
         private synchronized Download current() {
@@ -330,10 +361,12 @@ public final class Router {
         }
 
         /** Switches to the value's current shard after a failed read; returns whether that is a different one. */
-        private synchronized boolean relocate(Download failed) {
+        private synchronized boolean relocate(Download failed, boolean isDamaged) {
             if (download == failed && !closed) {
-                ShardHandle next = shards.shard(shards.refresh().of(slot));
-                if (next != shard) {
+                int number = shards.refresh().of(slot);
+                metDamage |= isDamaged;
+                ShardHandle next = metDamage ? shards.peers(number) : shards.shard(number);
+                if (next != null && next != shard) {
                     download = next.open(value);
                     shard = next;
                     failed.close();

@@ -54,7 +54,7 @@ public final class ShardService {
             return CompletableFuture.completedFuture(messenger.respondToSurvey(wanted));
         }
         LocalShard shard = others.apply(header.getInt(1));
-        if (shard == null || !shard.isMember()) {
+        if (shard == null || !shard.isMember() || shard.context().damage().isRebuilding()) {
             return CompletableFuture.completedFuture(ByteString.EMPTY);
         }
         return switch (what) {

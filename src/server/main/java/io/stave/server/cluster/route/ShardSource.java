@@ -14,6 +14,10 @@ public interface ShardSource {
     /** A group by its number, whether local or remote. */
     ShardHandle shard(int number);
 
+    /** A group's replicas on the other nodes; null if there are none. */
+    @Nullable
+    ShardHandle peers(int number);
+
     /** The home group. */
     LocalShard home();
 

@@ -111,6 +111,11 @@ public final class Shards implements ShardSource, AutoCloseable {
     }
 
     @Override
+    public @Nullable ShardHandle peers(int number) {
+        return nodes(number).isEmpty() ? null : remote(number);
+    }
+
+    @Override
     public @Nullable LocalShard local(int number) {
         LocalShard local = number == GroupContext.HOME ? home : here.get(number);
         return local == null || (local.supervisor().isStopped() && number != GroupContext.HOME) ? null : local;
@@ -128,6 +133,9 @@ public final class Shards implements ShardSource, AutoCloseable {
     }
 
     private int voters(int number) {
+        if (number == GroupContext.HOME) {
+            return home.member().voters().size();
+        }
         Part part = map.part(number);
         return part == null ? 0 : part.members().size();
     }
@@ -138,13 +146,13 @@ public final class Shards implements ShardSource, AutoCloseable {
 
     private List<Endpoint> nodes(int number) {
         Part part = map.part(number);
-        return part == null
-                ? List.of()
-                : part.all().stream()
-                        .map(PeerId::getEndpoint)
-                        .filter(node -> !node.equals(self))
-                        .sorted(Comparator.comparing(node -> !near.contains(node)))
-                        .toList();
+        List<PeerId> all =
+                number == GroupContext.HOME ? home.member().members() : part == null ? List.of() : part.all();
+        return all.stream()
+                .map(PeerId::getEndpoint)
+                .filter(node -> !node.equals(self))
+                .sorted(Comparator.comparing(node -> !near.contains(node)))
+                .toList();
     }
 
     public Messenger messenger() {
@@ -235,7 +243,7 @@ public final class Shards implements ShardSource, AutoCloseable {
     }
 
     private @Nullable PeerId leader(int number) {
-        LocalShard local = here.get(number);
+        LocalShard local = number == GroupContext.HOME ? home : here.get(number);
         return local == null ? leadership(number).leader() : local.member().leader();
     }
 

@@ -2,11 +2,14 @@ package io.stave.server.cluster.wire;
 
 import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.entity.RaftOutter.EntryMeta;
+import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.rpc.RaftServerService;
 import com.alipay.sofa.jraft.rpc.RpcRequestClosure;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesResponse;
 import com.alipay.sofa.jraft.rpc.impl.core.AppendEntriesRequestProcessor;
 import com.alipay.sofa.jraft.storage.LogManager;
+import com.alipay.sofa.jraft.util.RpcFactoryHelper;
 import com.google.protobuf.Message;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -15,6 +18,8 @@ import java.util.concurrent.Executor;
  * Lets a follower accept an AppendEntries request that overlaps entries it has already compacted. A leader sends one if
  * it missed the responses and the follower has taken a snapshot since. JRaft rejects it because the terms of those
  * entries are gone; the leader then backs up further, and the follower is stuck until the leader has a newer snapshot.
+ *
+ * <p>It also implements the {@link FollowerMode}s, since JRaft has no way to ask for a snapshot.
  */
 final class AppendEntriesHandler extends AppendEntriesRequestProcessor {
 
@@ -24,7 +29,29 @@ final class AppendEntriesHandler extends AppendEntriesRequestProcessor {
 
     @Override
     public Message processRequest0(RaftServerService service, AppendEntriesRequest request, RpcRequestClosure done) {
-        return super.processRequest0(service, withoutCompactedEntries(request, (NodeImpl) service), done);
+        NodeImpl node = (NodeImpl) service;
+        FollowerMode mode = node.getOptions() instanceof FollowerMode.Source source
+                ? source.followerMode(request.getTerm())
+                : FollowerMode.NORMAL;
+        if (mode == FollowerMode.NORMAL) {
+            return super.processRequest0(service, withoutCompactedEntries(request, node), done);
+        }
+        if (request.getEntriesCount() == 0 && !request.hasData()) {
+            // A heartbeat; a probe has empty data. Index 0 matches every log, and commits nothing.
+            AppendEntriesRequest beat =
+                    request.toBuilder().setPrevLogIndex(0).setPrevLogTerm(0).build();
+            return super.processRequest0(service, beat, done);
+        }
+        if (mode == FollowerMode.PAUSED) {
+            return RpcFactoryHelper.responseFactory()
+                    .newResponse(defaultResp(), RaftError.EBUSY, "the replica is waiting for a snapshot");
+        }
+        // Every group starts from a snapshot that includes entry 2, so the leader cannot continue from its log.
+        return AppendEntriesResponse.newBuilder()
+                .setTerm(request.getTerm())
+                .setSuccess(false)
+                .setLastLogIndex(1)
+                .build();
     }
 
     /**

@@ -31,6 +31,9 @@ public final class ControlPlane implements ControlClient, ControlServer, RpcProc
     /** The join request, which is the only one that needs no client certificate. */
     public static final String JOIN = "join";
 
+    /** Peers recognize this text, so it must not change. */
+    private static final String UNSUPPORTED = "this release does not support the request '";
+
     private static final int TIMEOUT_MILLIS = 5_000;
 
     private final PeerNetwork network;
@@ -101,8 +104,7 @@ public final class ControlPlane implements ControlClient, ControlServer, RpcProc
         try {
             Function<Struct, CompletableFuture<Struct>> service = services.get(name(request));
             response = service == null
-                    ? CompletableFuture.completedFuture(
-                            error("this release does not support the request '" + name(request) + "'"))
+                    ? CompletableFuture.completedFuture(error(UNSUPPORTED + name(request) + "'"))
                     : service.apply(request);
         } catch (RuntimeException e) {
             response = CompletableFuture.failedFuture(e);
@@ -112,6 +114,11 @@ public final class ControlPlane implements ControlClient, ControlServer, RpcProc
                     return error(cause instanceof ServiceException ? String.valueOf(cause.getMessage()) : "" + cause);
                 })
                 .thenAccept(context::sendResponse);
+    }
+
+    /** Whether a request has failed because the peer's release does not have it. */
+    public static boolean isUnsupported(Throwable failure) {
+        return String.valueOf(ServiceException.cause(failure).getMessage()).startsWith(UNSUPPORTED);
     }
 
     private static Struct error(String message) {

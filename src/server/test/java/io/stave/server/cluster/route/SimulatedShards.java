@@ -79,6 +79,11 @@ public final class SimulatedShards implements ShardSource {
     }
 
     @Override
+    public ShardHandle peers(int number) {
+        return elsewhere.apply(number);
+    }
+
+    @Override
     public LocalShard home() {
         return Objects.requireNonNull(local(1));
     }
