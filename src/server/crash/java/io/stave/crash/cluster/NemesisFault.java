@@ -302,7 +302,7 @@ enum NemesisFault {
     },
     /**
      * Heals everything, and flips a bit of a value in the data of the leader, of one node, or of two. All nodes must
-     * return the value, and the cluster must mend itself, unless two are damaged: then one gets its bit back.
+     * return the value, and the cluster must mend itself.
      */
     RUN_WITH_FLIPPED_BITS(0) {
         @Override
@@ -314,13 +314,8 @@ enum NemesisFault {
                 return;
             }
             cluster.recordEvent(NodeEvent.DAMAGE);
-            try (Closeable unused = cluster.node(first).rotData(Probes.WITNESS_VALUE)) {
-                if (amount % 3 == 2) {
-                    try (Closeable unusedToo = cluster.node(second).rotData(Probes.WITNESS_VALUE)) {
-                        cluster.await(cluster.probes::allShowWitness);
-                        cluster.kill(second);
-                    }
-                }
+            try (Closeable unused = cluster.node(first).rotData(Probes.WITNESS_VALUE);
+                    Closeable unusedToo = amount % 3 == 2 ? cluster.node(second).rotData(Probes.WITNESS_VALUE) : null) {
                 cluster.heal(() -> cluster.probes.allShowWitness() && cluster.probes.noneReportsDamage());
             }
         }

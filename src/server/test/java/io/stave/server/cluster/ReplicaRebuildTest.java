@@ -32,6 +32,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -139,7 +140,7 @@ class ReplicaRebuildTest extends TestNodes {
     }
 
     @Test
-    void damagedReplicaKeepsRunningUntilTheOthersAreAHealthyMajority() throws IOException {
+    void damagedReplicaKeepsRunningUntilTheOthersAreAMajority() throws IOException {
         put(KEY, VALUE);
         ClusterService node = follower(0);
         LocalShard replica = node.shards().home();
@@ -149,7 +150,7 @@ class ReplicaRebuildTest extends TestNodes {
         flip(replica, VALUE);
 
         assertArrayEquals(VALUE, get(node));
-        until(() -> problemOf(node).contains("healthy majority"));
+        until(() -> problemOf(node).contains("Start the nodes that are down"));
         assertEquals(1, runOnce(node, new Add(COUNTER, 1)), "the damaged replica completes the quorum");
         assertFalse(holds(replica, VALUE));
 
@@ -159,7 +160,52 @@ class ReplicaRebuildTest extends TestNodes {
     }
 
     @Test
-    void valueThatEveryReplicaHasLostIsReportedAsDamaged() throws IOException {
+    void twoDamagedReplicasAreRebuiltInTurnAndTheFirstKeepsItsFiles() throws IOException {
+        put(KEY, VALUE);
+        List<LocalShard> damaged =
+                List.of(leader().shards().home(), follower(0).shards().home());
+        int away = nodes.indexOf(follower(1));
+        nodes.get(away).close();
+        until(() -> leader().members().stream().anyMatch(member -> !member.answers()));
+        for (LocalShard replica : damaged) {
+            flip(replica, VALUE);
+            assertFalse(holds(replica, VALUE));
+        }
+        until(() -> leader().members().stream()
+                        .filter(member -> member.problem().contains("Start the nodes"))
+                        .count()
+                == 2);
+
+        nodes.set(away, open(away));
+
+        until(() -> damaged.stream().allMatch(replica -> holds(replica, VALUE)));
+        awaitHealthy();
+        assertTrue(damaged.stream()
+                .anyMatch(replica -> Files.exists(replica.context().root().resolve("data.damaged/MANIFEST"))));
+    }
+
+    @Test
+    void damagedNodeOfTwoCanBeRemoved() throws IOException {
+        put(KEY, VALUE);
+        ClusterService node = follower(0);
+        ClusterService stays = leader();
+        try (ClusterClient client = new ClusterClient(directory.resolve("node" + nodes.indexOf(stays)))) {
+            String third = address(follower(1));
+            retryUntilAccepted(() -> client.remove(third));
+            until(() -> node.member().voters().size() == 2);
+            flip(node.shards().home(), VALUE);
+            assertArrayEquals(VALUE, get(node));
+            until(() -> problemOf(node).contains("replace this node"));
+
+            retryUntilAccepted(() -> client.remove(address(node)));
+        }
+
+        until(() -> stays.member().voters().size() == 1);
+        assertArrayEquals(VALUE, get(stays));
+    }
+
+    @Test
+    void valueThatEveryReplicaHasLostIsReportedAsDamagedUntilItIsPutAgain() throws IOException {
         put(KEY, VALUE);
         for (ClusterService node : nodes) {
             flip(node.shards().home(), VALUE);
@@ -169,8 +215,14 @@ class ReplicaRebuildTest extends TestNodes {
                 assertThrows(CompletionException.class, () -> get(nodes.get(0))).getCause();
 
         assertEquals(Reason.DAMAGED, ServiceException.refusal(failure).reason());
-        until(() -> nodes.stream().allMatch(node -> problemOf(node).contains("stave repair")));
+        until(() -> nodes.stream().allMatch(node -> problemOf(node).contains("put the damaged keys again")));
         assertEquals(1, runOnce(0, new Add(COUNTER, 1)));
+
+        put(KEY, new byte[1]);
+        until(() -> nodes.get(0).member().replica().health().problems().isEmpty());
+        restart(0);
+        awaitHealthy();
+        assertArrayEquals(new byte[1], get(nodes.get(1)));
     }
 
     @Test

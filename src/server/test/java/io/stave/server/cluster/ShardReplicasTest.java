@@ -326,7 +326,7 @@ class ShardReplicasTest extends TestNodes {
         until(() -> hasShard(nodes.get(0), 2));
         replica(0).context().damage().foundInData("a flipped bit");
         assertEquals(
-                "shard 2: its disk has returned damaged data: a flipped bit",
+                "shard 2: its disk has returned damaged data: a flipped bit; it keeps running until it can be rebuilt",
                 ShardState.of(replica(0)).problem());
         assertFalse(replica(0).supervisor().isStopped());
     }

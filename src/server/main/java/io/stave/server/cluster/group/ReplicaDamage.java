@@ -23,6 +23,9 @@ public final class ReplicaDamage {
     private volatile String inLog = "";
     private volatile boolean rebuilding;
 
+    /** Set while no healthy majority is known to have the data. */
+    private volatile boolean keepsFiles;
+
     /** The term whose leader has a snapshot that is new enough; 0 if none is known. */
     private volatile long offeredIn;
 
@@ -32,7 +35,8 @@ public final class ReplicaDamage {
 
     /** Records damage in the replica's store or its snapshot. */
     public void foundInData(String what) {
-        inData = PREFIX + what;
+        // The store's further sentences are advice for a store that has no peers.
+        inData = PREFIX + what.replaceFirst("(?s)\\.( .*)?$", "");
     }
 
     /** Records damage in the group's entries of the Raft log. */
@@ -55,8 +59,13 @@ public final class ReplicaDamage {
         return rebuilding;
     }
 
-    /** Pauses the replica, unless its data has been replaced meanwhile. Returns whether this call has paused it. */
-    public synchronized boolean beginRebuild() {
+    /**
+     * Pauses the replica, unless its data has been replaced meanwhile. Returns whether this call has paused it.
+     *
+     * @param keep whether to keep the damaged files afterwards
+     */
+    public synchronized boolean beginRebuild(boolean keep) {
+        keepsFiles = keep;
         boolean begins = !rebuilding && !inData.isEmpty();
         rebuilding |= begins;
         return begins;
@@ -71,6 +80,11 @@ public final class ReplicaDamage {
     /** Records whether the leader of this term has a snapshot that is new enough. */
     public synchronized void offered(long term, boolean isNewEnough) {
         offeredIn = rebuilding && isNewEnough ? term : 0;
+    }
+
+    /** Whether the files that a snapshot replaces are damaged, and must be kept. */
+    boolean keepsFiles() {
+        return keepsFiles && !inData.isEmpty();
     }
 
     FollowerMode followerMode(long term) {

@@ -47,7 +47,10 @@ public final class ReplicaStateMachine extends StateMachineAdapter {
     /** Briefly holds the old data while a snapshot is installed. */
     private static final String OLD = "data.old";
 
-    /** Holds the new data until then. */
+    /** Keeps damaged data that was replaced without a healthy majority. */
+    private static final String DAMAGED = "data.damaged";
+
+    /** Holds the new data while a snapshot is installed. */
     static final String NEXT = "data.next";
 
     private final GroupContext context;
@@ -305,7 +308,16 @@ public final class ReplicaStateMachine extends StateMachineAdapter {
      */
     private void swapData() {
         try {
-            DurableFiles.rename(data(root), root.resolve(OLD));
+            Path old = root.resolve(OLD);
+            if (context.damage().keepsFiles()) {
+                old = root.resolve(DAMAGED);
+                Directories.delete(old);
+                LOG.log(
+                        Level.WARNING,
+                        "other replicas are damaged too, so the damaged files are kept in " + old
+                                + ". Delete them once the cluster is healthy");
+            }
+            DurableFiles.rename(data(root), old);
             DurableFiles.rename(root.resolve(NEXT), data(root));
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -3,6 +3,7 @@ package io.stave.server.cluster.members;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.group.ReplicaDamage;
+import io.stave.server.cluster.members.GroupMonitor.PeerStatus;
 import io.stave.server.cluster.route.LocalShard;
 import io.stave.server.cluster.route.MemberSupervisor;
 import io.stave.server.cluster.route.ReplicaProtocol;
@@ -11,11 +12,12 @@ import io.stave.server.cluster.wire.ControlClient;
 import io.stave.server.cluster.wire.ControlPlane;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.util.Map;
 
 /**
- * Decides what a replica does about its {@linkplain ReplicaDamage damage}. While the others are a healthy majority, it
- * is rebuilt from them, or stops if that cannot help. Otherwise it keeps running, since they may need it for a quorum,
- * or for records that they have lost. Confined to the polling thread.
+ * Decides what a replica does about its {@linkplain ReplicaDamage damage}. It is rebuilt from a healthy leader, as soon
+ * as the others can commit writes without it. If a rebuild cannot help, it stops, but only while the others are a
+ * healthy majority: otherwise they may need it for records that they have lost. Confined to the polling thread.
  */
 final class DamageResponse {
 
@@ -28,8 +30,10 @@ final class DamageResponse {
     private final ControlClient control;
     private final GroupContext context;
     private final ReplicaDamage damage;
-    private int secondsWithoutMajority;
-    private volatile boolean leaderIsTooOld;
+    private int secondsBlocked;
+
+    /** The term of a leader whose release cannot rebuild a replica; negative if none was met. */
+    private volatile long oldLeaderTerm = -1;
 
     DamageResponse(LocalShard shard, ControlClient control) {
         this.shard = shard;
@@ -41,37 +45,80 @@ final class DamageResponse {
     /**
      * Called once per second.
      *
-     * @param othersAreHealthy whether the group's healthy voters, without this one, are a majority
-     * @param resign transfers this node's leadership
+     * @param voters the other voters
+     * @param resign transfers this node's leadership to a healthy voter, if there is one
      */
-    void tick(boolean othersAreHealthy, Runnable resign) {
+    void tick(Map<PeerId, PeerStatus> voters, Runnable resign) {
         MemberSupervisor supervisor = shard.supervisor();
         String found = supervisor.damage();
-        boolean isDamaged = !found.isEmpty() && !supervisor.isStopped();
-        secondsWithoutMajority = isDamaged && !othersAreHealthy ? secondsWithoutMajority + 1 : 0;
-        supervisor.lacksMajority(secondsWithoutMajority >= SECONDS_BEFORE_ADVICE);
-        if (!isDamaged || !othersAreHealthy) {
+        boolean isBlocked = false;
+        if (found.isEmpty() || supervisor.isStopped()) {
             damage.endRebuild();
-        } else if (!supervisor.logDamage().isEmpty() || leaderIsTooOld) {
-            damage.endRebuild();
-            supervisor.quarantine(found);
-        } else if (damage.keepsRecurring(context.node().machine().nanos())) {
-            supervisor.quarantine(found + ", and did so again after each rebuild");
-        } else if (shard.leads()) {
-            damage.endRebuild();
-            resign.run();
         } else {
-            if (damage.beginRebuild()) {
-                LOG.log(
-                        Level.WARNING,
-                        "this node's replica of " + GroupContext.displayName(context.number())
-                                + " is being rebuilt from the leader because " + found);
+            boolean healthyMajority = isMajority(
+                    voters.values().stream().filter(PeerStatus::isWell).count(), voters);
+            String hopeless = whyNoRebuildHelps(found);
+            if (hopeless.isEmpty() && mayPause(voters)) {
+                rebuild(found, !healthyMajority);
+            } else {
+                damage.endRebuild();
+                if (!hopeless.isEmpty() && healthyMajority) {
+                    supervisor.quarantine(hopeless);
+                } else if (hopeless.isEmpty() && shard.leads()) {
+                    resign.run();
+                }
+                isBlocked = hopeless.isEmpty() && voters.values().stream().noneMatch(PeerStatus::isBeingRebuilt);
             }
-            requestSnapshot();
         }
+        secondsBlocked = isBlocked ? secondsBlocked + 1 : 0;
+        supervisor.rebuildIsBlocked(secondsBlocked >= SECONDS_BEFORE_ADVICE);
     }
 
-    private void requestSnapshot() {
+    /** Returns the reason to stop the replica; empty if it can be rebuilt. */
+    private String whyNoRebuildHelps(String found) {
+        if (!shard.supervisor().logDamage().isEmpty()) {
+            return found;
+        }
+        if (oldLeaderTerm == context.leadership().term()) {
+            return found + ", and the leader's release cannot rebuild it";
+        }
+        return damage.keepsRecurring(context.node().machine().nanos())
+                ? found + ", as it did after each earlier rebuild"
+                : "";
+    }
+
+    private boolean isMajority(long count, Map<PeerId, PeerStatus> voters) {
+        return count > (voters.size() + (shard.member().isVoter() ? 1 : 0)) / 2;
+    }
+
+    /**
+     * Damaged voters still commit writes. So that they do not all pause at once, they go in the order of their names.
+     */
+    private boolean mayPause(Map<PeerId, PeerStatus> voters) {
+        PeerId leader = shard.member().leader();
+        PeerStatus source = leader == null ? null : voters.get(leader);
+        if (source == null || !source.isWell()) {
+            return false;
+        }
+        String self = context.self().toString();
+        boolean yields = shard.supervisor().problem().isEmpty()
+                && shard.member().isVoter()
+                && voters.entrySet().stream()
+                        .anyMatch(other -> other.getValue().worksDespiteDamage()
+                                && other.getKey().toString().compareTo(self) < 0);
+        long working = voters.values().stream()
+                .filter(other -> other.isWell() || other.worksDespiteDamage())
+                .count();
+        return !yields && isMajority(working, voters);
+    }
+
+    private void rebuild(String found, boolean keepsFiles) {
+        if (damage.beginRebuild(keepsFiles)) {
+            LOG.log(
+                    Level.WARNING,
+                    "this node's replica of " + GroupContext.displayName(context.number())
+                            + " is being rebuilt from the leader because " + found);
+        }
         long term = context.leadership().term();
         PeerId leader = shard.member().leader();
         if (leader == null) {
@@ -84,7 +131,7 @@ final class DamageResponse {
                     if (failure == null) {
                         damage.offered(term, response.done());
                     } else if (ControlPlane.isUnsupported(failure)) {
-                        leaderIsTooOld = true;
+                        oldLeaderTerm = term;
                     }
                 });
     }

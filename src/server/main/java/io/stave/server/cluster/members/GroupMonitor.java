@@ -10,7 +10,6 @@ import io.stave.server.cluster.route.LocalShard;
 import io.stave.server.cluster.route.MemberSupervisor;
 import io.stave.server.cluster.wire.ControlClient;
 import io.stave.server.service.MemberState.Data;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -45,7 +44,17 @@ final class GroupMonitor {
             boolean isShortOfSpace,
             long applied,
             long ahead,
-            Result compared) {}
+            Result compared,
+            String problem) {
+
+        boolean worksDespiteDamage() {
+            return responds && problem.contains(MemberSupervisor.KEEPS_RUNNING);
+        }
+
+        boolean isBeingRebuilt() {
+            return responds && problem.contains(MemberSupervisor.REBUILDING);
+        }
+    }
 
     private final LocalShard shard;
     private final GroupContext context;
@@ -80,7 +89,10 @@ final class GroupMonitor {
                 && others.values().stream()
                         .anyMatch(other -> other.isWell()
                                 && other.applied() + 1 < shard.member().firstEntry()));
-        checkData(others, voters.values());
+        checkData(others);
+        damage.tick(voters, () -> {
+            boolean unused = transferLeadership(others, other -> true, "its data is damaged");
+        });
     }
 
     /** Campaigns if there is no leader, which JRaft's long election timeout would notice late. */
@@ -132,7 +144,7 @@ final class GroupMonitor {
         return next.isPresent() && shard.member().transferLeadership(next.get(), why);
     }
 
-    private void checkData(Map<PeerId, PeerStatus> others, Collection<PeerStatus> voters) {
+    private void checkData(Map<PeerId, PeerStatus> others) {
         ReplicaDigestCheck comparison = context.comparison();
         MemberSupervisor supervisor = shard.supervisor();
         Map<PeerId, Result> found = new HashMap<>();
@@ -143,11 +155,6 @@ final class GroupMonitor {
             supervisor.quarantine("its data differs from the majority's at entry "
                     + comparison.last().index() + " of the log");
         }
-        long well = voters.stream().filter(PeerStatus::isWell).count();
-        int all = voters.size() + (shard.member().isVoter() ? 1 : 0);
-        damage.tick(well > all / 2, () -> {
-            boolean unused = transferLeadership(others, other -> true, "its data is damaged");
-        });
         boolean tight =
                 context.space().refusal() != null; // a comparison's snapshot pins files that merges would delete
         if (shard.member().isLeader() && comparison.isDue() && !tight) {

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 final class GroupMonitors {
 
     /** A shard member that has not reported. */
-    private static final PeerStatus SILENT = new PeerStatus(false, false, false, false, false, 0, 0, new Result(0, ""));
+    private static final PeerStatus SILENT =
+            new PeerStatus(false, false, false, false, false, 0, 0, new Result(0, ""), "");
 
     /** A caller waiting for a comparison later than the one at this index. */
     private record Waiting(long after, CompletableFuture<@Nullable Void> done) {}

@@ -88,7 +88,7 @@ final class PeerState {
         NodeReport last = report;
         if (last == null) {
             return new PeerStatus(
-                    responds(), connectionRefused || isMissing(), false, false, false, 0, 0, new Result(0, ""));
+                    responds(), connectionRefused || isMissing(), false, false, false, 0, 0, new Result(0, ""), "");
         }
         return new PeerStatus(
                 responds(),
@@ -98,7 +98,8 @@ final class PeerState {
                 last.state().shortOfSpace(),
                 last.state().applied(),
                 entriesAhead,
-                last.compared());
+                last.compared(),
+                last.state().problem());
     }
 
     /** The status of its replica of a shard. */
@@ -112,6 +113,7 @@ final class PeerState {
                 last != null && last.state().shortOfSpace(),
                 replica.applied(),
                 replica.applied() - applied,
-                replica.compared());
+                replica.compared(),
+                replica.problem());
     }
 }

@@ -38,13 +38,16 @@ public final class MemberSupervisor implements AutoCloseable {
     private static final String REMEDY = "; it no longer serves requests. Remove it from the cluster, empty its "
             + "directory, and let it join again";
 
-    /** The advice for a damaged replica whose peers cannot do without it. */
-    private static final String NO_MAJORITY =
-            "; it can be rebuilt only while the other replicas are a healthy majority."
-                    + " Start those that are down. If they are damaged too, or too few, stop one damaged node at a time, run"
-                    + " 'stave repair' on its store, and start it again";
+    /** Follows the damage of a replica that still commits writes. Peers recognize the text, so it must not change. */
+    public static final String KEEPS_RUNNING = "; it keeps running until it can be rebuilt";
 
-    private static final String REBUILDING = "; it is being rebuilt from the leader, and its peers serve its requests";
+    /** Follows the damage of a replica that is paused for a rebuild. Peers recognize this too. */
+    public static final String REBUILDING = "; it is being rebuilt from the leader, and its peers serve its requests";
+
+    private static final String BLOCKED =
+            ", which needs a healthy leader, and a majority that runs without it. Start the"
+                    + " nodes that are down. With only two voters, replace this node. If every replica is damaged, put the"
+                    + " damaged keys again, and restart one node";
 
     private final GroupContext context;
     private final RaftMember.Starter starter;
@@ -65,7 +68,7 @@ public final class MemberSupervisor implements AutoCloseable {
     /** Why the member is temporarily down; empty if it is running. */
     private volatile String failure = "";
 
-    private volatile boolean lacksMajority;
+    private volatile boolean isBlocked;
 
     /** Whether this node has been removed from the cluster. */
     private volatile boolean left;
@@ -187,19 +190,21 @@ public final class MemberSupervisor implements AutoCloseable {
     public String reportedProblem() {
         String problem = problem();
         String damage = damage();
-        return !problem.isEmpty() ? problem : lacksMajority && !damage.isEmpty() ? damage + NO_MAJORITY : damage;
+        if (!problem.isEmpty() || damage.isEmpty()) {
+            return problem;
+        }
+        return !logDamage().isEmpty() ? damage : damage + KEEPS_RUNNING + (isBlocked ? BLOCKED : "");
     }
 
-    /** Records whether this replica is damaged, and has waited in vain for a healthy majority. */
-    public void lacksMajority(boolean lacks) {
-        boolean isNew = lacks && !lacksMajority;
-        lacksMajority = lacks;
-        if (isNew) {
+    /** Records whether this replica has waited in vain for the conditions of a rebuild. */
+    public void rebuildIsBlocked(boolean blocked) {
+        if (blocked && !isBlocked) {
             LOG.log(
                     Level.ERROR,
-                    "this node's replica of " + GroupContext.displayName(context.number()) + " keeps running although "
-                            + damage() + NO_MAJORITY);
+                    "this node's replica of " + GroupContext.displayName(context.number()) + " has a problem: "
+                            + damage() + KEEPS_RUNNING + BLOCKED);
         }
+        isBlocked = blocked;
     }
 
     public StoreHealth health() {
