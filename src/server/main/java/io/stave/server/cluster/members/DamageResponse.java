@@ -26,10 +26,14 @@ final class DamageResponse {
     /** Peers take a moment to report, above all after a start. */
     private static final int SECONDS_BEFORE_ADVICE = 5;
 
+    /** Lets replicas that are damaged at the same time learn of each other, so that only one pauses. */
+    private static final int SECONDS_BEFORE_PAUSE = 3;
+
     private final LocalShard shard;
     private final ControlClient control;
     private final GroupContext context;
     private final ReplicaDamage damage;
+    private int secondsDamaged;
     private int secondsBlocked;
 
     /** The term of a leader whose release cannot rebuild a replica; negative if none was met. */
@@ -51,6 +55,7 @@ final class DamageResponse {
     void tick(Map<PeerId, PeerStatus> voters, Runnable resign) {
         MemberSupervisor supervisor = shard.supervisor();
         String found = supervisor.damage();
+        secondsDamaged = found.isEmpty() ? 0 : secondsDamaged + 1;
         boolean isBlocked = false;
         if (found.isEmpty() || supervisor.isStopped()) {
             damage.endRebuild();
@@ -59,7 +64,9 @@ final class DamageResponse {
                     voters.values().stream().filter(PeerStatus::isWell).count(), voters);
             String hopeless = whyNoRebuildHelps(found);
             if (hopeless.isEmpty() && mayPause(voters)) {
-                rebuild(found, !healthyMajority);
+                if (secondsDamaged >= SECONDS_BEFORE_PAUSE) {
+                    rebuild(found, !healthyMajority);
+                }
             } else {
                 damage.endRebuild();
                 if (!hopeless.isEmpty() && healthyMajority) {

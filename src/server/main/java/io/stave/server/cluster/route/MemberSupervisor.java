@@ -47,7 +47,7 @@ public final class MemberSupervisor implements AutoCloseable {
     private static final String BLOCKED =
             ", which needs a healthy leader, and a majority that runs without it. Start the"
                     + " nodes that are down. With only two voters, replace this node. If every replica is damaged, put the"
-                    + " damaged keys again, and restart one node";
+                    + " damaged keys again, wait a minute, and restart one node";
 
     private final GroupContext context;
     private final RaftMember.Starter starter;
