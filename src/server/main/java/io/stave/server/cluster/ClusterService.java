@@ -395,7 +395,7 @@ public final class ClusterService implements KeyValueService {
 
     @Override
     public CompletableFuture<Boolean> clear(Namespace namespace) {
-        return router.clear(namespace).thenApply(keys -> keys > 0);
+        return router.clear(namespace);
     }
 
     @Override

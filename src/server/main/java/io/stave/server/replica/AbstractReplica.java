@@ -85,6 +85,11 @@ public abstract class AbstractReplica extends ReplicaReads implements AutoClosea
         try {
             synchronized (usage) {
                 Batch batch = done.batch(encoder);
+                Namespace dropped = done.dropped();
+                if (dropped != null) {
+                    batch.dropPrefix(dropped.prefix());
+                    usage.emptied(dropped); // before the addition, which stores the usage
+                }
                 addition.accept(batch);
                 records = batch.count();
                 Runnable updateCounts = counts.prepare(store(), done);
@@ -95,6 +100,9 @@ public abstract class AbstractReplica extends ReplicaReads implements AutoClosea
                     watched.written(done.writes());
                 }
                 done.committed(result);
+                if (dropped != null) {
+                    forgetKeys(dropped);
+                }
             }
         } finally {
             batches.writeLock().unlock();
@@ -112,13 +120,17 @@ public abstract class AbstractReplica extends ReplicaReads implements AutoClosea
         try {
             BatchResult unused = store().apply(drop);
             usage.emptied(namespace);
-            counts.emptied(namespace);
-            ExpiryTracker watched = expiries.get();
-            if (watched != null) {
-                watched.emptied(namespace);
-            }
+            forgetKeys(namespace);
         } finally {
             batches.writeLock().unlock();
+        }
+    }
+
+    private void forgetKeys(Namespace dropped) {
+        counts.emptied(dropped);
+        ExpiryTracker watched = expiries.get();
+        if (watched != null) {
+            watched.emptied(dropped);
         }
     }
 

@@ -1,5 +1,7 @@
 package io.stave.server.replica;
 
+import io.stave.server.service.Namespace;
+import io.stave.server.service.ClearCommand;
 import io.stave.Batch;
 import io.stave.BatchResult;
 import io.stave.Stave;
@@ -60,6 +62,8 @@ abstract class ApplyBatch extends KeyState {
     private boolean conditional;
 
     private boolean hasChunks;
+
+    private @Nullable Namespace dropped;
 
     private long bytes;
 
@@ -260,6 +264,16 @@ abstract class ApplyBatch extends KeyState {
         return writes.isEmpty();
     }
 
+    /** Drops a namespace with this batch. Reads do not reflect that, so no transaction may follow before the commit. */
+    void drop(Namespace namespace) {
+        dropped = namespace;
+    }
+
+    @Nullable
+    Namespace dropped() {
+        return dropped;
+    }
+
     /** Whether the batch writes chunks. */
     boolean hasChunks() {
         return hasChunks;
@@ -332,6 +346,11 @@ abstract class ApplyBatch extends KeyState {
     }
 
     @Override
+    public Result execute(ClearCommand command) {
+        return new NamespaceClearing(this).apply(command);
+    }
+
+    @Override
     public void onMissedDelete(NamespacedKey key) {
         noteNow(key, false);
     }
@@ -351,7 +370,8 @@ abstract class ApplyBatch extends KeyState {
 
     @Override
     public long lastWrite(NamespacedKey key, long behind) {
-        return Math.max(written(get(key), behind), written(get(key.lastWrite()), behind));
+        long ofKey = Math.max(written(get(key), behind), written(get(key.lastWrite()), behind));
+        return Math.max(ofKey, written(get(ClearCommand.lastDrop(key.namespace())), behind));
     }
 
     private static long written(@Nullable Value value, long behind) {

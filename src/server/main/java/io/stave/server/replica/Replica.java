@@ -1,5 +1,6 @@
 package io.stave.server.replica;
 
+import io.stave.server.service.ClearCommand;
 import io.stave.Durability;
 import io.stave.Options;
 import io.stave.Stave;
@@ -176,7 +177,7 @@ public final class Replica extends AbstractReplica {
 
     /**
      * Applies an entry in memory; {@link #commit} writes it to the store. Its index determines the version of its
-     * writes.
+     * writes. Around the clearing of a namespace, this commits the earlier entries itself.
      *
      * @param entry a transaction encoded by {@link TransactionCodec}
      * @return the outcome, to be reported only after the commit
@@ -184,6 +185,11 @@ public final class Replica extends AbstractReplica {
      */
     public Attempt<Outcome> apply(long index, ByteBuffer entry) {
         TransactionCodec.Stamped stamped = TransactionCodec.decode(entry);
+        ServiceTransaction transaction = stamped.transaction();
+        boolean clears = transaction.commands().size() == 1 && transaction.commands().get(0) instanceof ClearCommand.Clear;
+        if (clears || (applyBatch != null && applyBatch.dropped() != null)) {
+            commit();
+        }
         ReplicatedApplyBatch current = applyBatch;
         if (current == null) {
             current = new ReplicatedApplyBatch(store, usage);
@@ -193,7 +199,6 @@ public final class Replica extends AbstractReplica {
         // Leaders' clocks differ. Log time never goes back, so that expired keys stay expired.
         next = next.at(index, Math.max(next.time(), stamped.time()));
         current.at(next.time(), next.version(), stamped.notes(), next.isFollowed(next.time()));
-        ServiceTransaction transaction = stamped.transaction();
         if (!next.slots().has(transaction)) {
             return Attempt.failed(moved());
         }

@@ -1,5 +1,6 @@
 package io.stave.server.replica;
 
+import io.stave.server.service.ClearCommand;
 import io.stave.Batch;
 import io.stave.BatchResult;
 import io.stave.Change;
@@ -215,7 +216,9 @@ public record ReplicaState(long index, long time, Slots slots, long epoch, long 
                 store.prefix(new byte[] {NamespacedKey.SERVICE}).entries()) {
             while (records.hasNext()) {
                 Entry record = records.next();
-                if (!ReplicaChanges.isMark(record, child.version())) { // Marks keep the change feed going.
+                // Marks keep the change feed going, and hand-offs must not undo a drop.
+                if (!ReplicaChanges.isMark(record, child.version())
+                        && !NamespacedKey.ofStored(record.key()).startsWith(ClearCommand.DROPS.stored())) {
                     changes.delete(record.key());
                 }
             }

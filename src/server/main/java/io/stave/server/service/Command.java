@@ -30,6 +30,7 @@ public sealed interface Command
                 Command.DropChunks,
                 Command.SplitShard,
                 Command.RaiseVersions,
+                ClearCommand,
                 HandOff,
                 HashCommand {
 
@@ -576,6 +577,10 @@ public sealed interface Command
         public Result apply(KeyState state) {
             if (state.has(key())) {
                 return Result.done(null, 0);
+            }
+            if (state.has(ClearCommand.UNREPORTED)) { // The child would not report its share.
+                throw new ServiceException(
+                        Reason.UNAVAILABLE, "the shard is still reporting the keys of a cleared namespace to its change feed");
             }
             Slots rest = Slots.of(state.get(Slots.KEY)).without(slots);
             if (rest == null) {

@@ -72,6 +72,9 @@ public abstract class KeyState {
 
     public abstract Write delete(NamespacedKey key);
 
+    /** Applies a command that needs a scan of the store. */
+    public abstract Result execute(ClearCommand command);
+
     /** Called when a delete finds no key. */
     public abstract void onMissedDelete(NamespacedKey key);
 

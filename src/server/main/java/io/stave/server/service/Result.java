@@ -48,7 +48,7 @@ public final class Result {
         return new Result(status, value, 0, null);
     }
 
-    static Result notDone(long number) {
+    public static Result notDone(long number) {
         return new Result(Status.NOT_DONE, null, number, null);
     }
 
@@ -61,7 +61,7 @@ public final class Result {
         return new Result(Status.DONE, value, number, write);
     }
 
-    static Result done(@Nullable Value value, long number) {
+    public static Result done(@Nullable Value value, long number) {
         return new Result(Status.DONE, value, number, null);
     }
 

@@ -61,7 +61,8 @@ public record ServiceTransaction(
         return idempotency != null
                 || commands.stream()
                         .allMatch(command -> command instanceof Command.Get
-                                || command instanceof Command.AddChunk
+                                || command instanceof ClearCommand.ReportDeletes
+                        || command instanceof Command.AddChunk
                                 || command instanceof Command.DropChunks);
     }
 
@@ -73,6 +74,7 @@ public record ServiceTransaction(
         return commands.stream()
                 .allMatch(command -> command instanceof Command.Get
                         || command instanceof Command.Delete
+                        || command instanceof ClearCommand
                         || command instanceof Command.DropChunks
                         || (command instanceof Command.Put note
                                 && note.key().isInternal()

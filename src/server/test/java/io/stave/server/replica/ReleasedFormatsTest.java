@@ -1,5 +1,6 @@
 package io.stave.server.replica;
 
+import io.stave.server.service.ClearCommand;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.stream.Collectors.toSet;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -154,6 +155,8 @@ class ReleasedFormatsTest {
         all.put("divide", new SplitShard(7, new Slots(8192, 16384), List.of("a:1:2", "b:1:3"), false));
         all.put("divide inheriting", new SplitShard(7, new Slots(8192, 16384), List.of("a:1:2", "b:1:3"), true));
         all.put("raise versions", new RaiseVersions(3));
+        all.put("clear", new ClearCommand.Clear(Namespace.of("n"), new Slots(8192, 16384)));
+        all.put("report deletes", new ClearCommand.ReportDeletes());
         Field field = new Field(bytes("f"), bytes("v"));
         all.put("set fields", new SetFields(K, true, List.of(field, new Field(bytes(""), bytes("")))));
         all.put("delete fields", new DeleteFields(K, List.of(bytes("f"), bytes(""))));

@@ -33,11 +33,14 @@ public final class FeatureVersions {
     /** Compressed segments, which reach other nodes in Raft snapshots. */
     public static final int COMPRESSION = 9;
 
+    /** Log entries that clear a namespace with a drop. */
+    public static final int DROPS = 10;
+
     /**
      * The highest version this release supports. To add a feature, add a constant above and check {@link #has} before
      * using it.
      */
-    public static final int LATEST = COMPRESSION;
+    public static final int LATEST = DROPS;
 
     /**
      * The highest version the first release supports. Its leaders record what the other nodes report in

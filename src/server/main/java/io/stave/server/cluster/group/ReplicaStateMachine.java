@@ -115,6 +115,7 @@ public final class ReplicaStateMachine extends StateMachineAdapter {
     public void onApply(Iterator entries) {
         List<Runnable> completions = new ArrayList<>();
         int uncommitted = 0;
+        Slots slots = replica.slots();
         applying.begin();
         try {
             while (entries.hasNext()) {
@@ -129,7 +130,7 @@ public final class ReplicaStateMachine extends StateMachineAdapter {
                     }
                     boolean compared = ReplicaDigestCheck.isRequest(entries.getData());
                     if (compared || replica.isFull()) {
-                        commit(completions);
+                        slots = commit(slots, completions);
                         uncommitted = 0;
                     }
                     if (compared) {
@@ -138,7 +139,7 @@ public final class ReplicaStateMachine extends StateMachineAdapter {
                 }
                 entries.next();
             }
-            commit(completions);
+            Slots unused = commit(slots, completions);
         } catch (Throwable e) {
             failure = "cannot apply the Raft log: " + e.getMessage();
             if (!(e instanceof StaveException) && !(e instanceof ServiceException)) {
@@ -150,8 +151,8 @@ public final class ReplicaStateMachine extends StateMachineAdapter {
         }
     }
 
-    private void commit(List<Runnable> completions) {
-        Slots before = replica.slots();
+    /** Returns the slots after the commit. */
+    private Slots commit(Slots before, List<Runnable> completions) {
         replica.commit();
         if (!replica.slots().equals(before)) {
             context.onSplit().run();
@@ -159,6 +160,7 @@ public final class ReplicaStateMachine extends StateMachineAdapter {
         completions.forEach(Runnable::run);
         completions.clear();
         applying.begin();
+        return replica.slots();
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.stave.server.cluster.route;
 
+import io.stave.server.service.ClearCommand;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.Stats;
 import io.stave.Stave;
@@ -50,6 +51,8 @@ public final class LocalShard implements ShardHandle, KeyEventSource.Watched, Au
 
     /** A follower that is being rebuilt repeats its request every second. */
     private static final int SNAPSHOT_OFFER_SECONDS = 5;
+
+    private static final int REPORTED_PAGES_PER_SECOND = 10;
 
     /** A no-op entry that carries the current log time to all replicas. */
     private static final ServiceTransaction TICK = new ServiceTransaction(List.of(), List.of(), false, null);
@@ -491,9 +494,18 @@ public final class LocalShard implements ShardHandle, KeyEventSource.Watched, Au
     private void recount() {
         try {
             expiries.correctNextBatch(member());
+            reportDeletes();
             replica().recount();
         } catch (StaveException | ServiceException e) {
             // The store is being reopened, which recounts anyway.
+        }
+    }
+
+    /** Continues what a {@link ClearRequest} may have left unfinished. */
+    private void reportDeletes() {
+        long pages = leads() ? Value.number(replica().get(ClearCommand.UNREPORTED)) : 0;
+        for (int i = 0; i < Math.min(pages, REPORTED_PAGES_PER_SECOND); i++) {
+            var unused = toLeader.execute(ServiceTransaction.of(new ClearCommand.ReportDeletes()));
         }
     }
 

@@ -42,8 +42,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Router {
 
-    private static final int DELETE_BATCH_KEYS = 1_000;
-
     private final ShardSource shards;
 
     public Router(ShardSource shards) {
@@ -176,7 +174,7 @@ public final class Router {
     }
 
     /** Refreshes the shard map and repeats the call while a shard reports that the keys have moved. */
-    private <T extends @Nullable Object> CompletableFuture<T> retryIfMoved(
+    <T extends @Nullable Object> CompletableFuture<T> retryIfMoved(
             Function<Deadline, CompletableFuture<T>> call) {
         Deadline deadline = deadline();
         CompletableFuture<T> first = invoke(() -> call.apply(deadline));
@@ -277,41 +275,9 @@ public final class Router {
                 more ? items.get(count - 1).key() : null);
     }
 
-    /**
-     * Deletes all keys of a namespace in batches. This node issues the deletes itself, so that none continue after a
-     * failure has been reported to the client.
-     */
-    public CompletableFuture<Long> clear(Namespace namespace) {
-        LongAdder cleared = new LongAdder();
-        return clear(namespace, null, cleared)
-                .thenApply(done -> cleared.sum())
-                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
-                        cleared.sum() > 0 ? PartialWrites.afterWrites(failure) : failure));
-    }
-
-    private CompletableFuture<@Nullable Void> clear(Namespace namespace, byte @Nullable [] after, LongAdder cleared) {
-        return list(namespace, new byte[0], after, DELETE_BATCH_KEYS, false, Consistency.QUORUM)
-                .thenCompose(page -> retryIfMoved(deadline -> delete(namespace, page.items(), cleared, deadline))
-                        .thenCompose(done -> page.next() == null
-                                ? CompletableFuture.completedFuture(null)
-                                : clear(namespace, page.next(), cleared)));
-    }
-
-    private CompletableFuture<@Nullable Void> delete(
-            Namespace namespace, List<Item> items, LongAdder cleared, Deadline deadline) {
-        Map<Integer, List<Command>> byShard = items.stream()
-                .map(item -> NamespacedKey.of(namespace, item.key()))
-                .collect(groupingBy(this::shardNumber, mapping(Command.Delete::new, toList())));
-        return PartialWrites.allOf(byShard.entrySet().stream()
-                .map(part -> shards.shard(part.getKey())
-                        .execute(ServiceTransaction.clearing(part.getValue()), Consistency.QUORUM, deadline)
-                        .thenApply(outcome -> {
-                            cleared.add(outcome.results().stream()
-                                    .filter(Result::done)
-                                    .count());
-                            return outcome;
-                        }))
-                .toList());
+    /** See {@link io.stave.server.service.KeyValueService#clear}. */
+    public CompletableFuture<Boolean> clear(Namespace namespace) {
+        return new ClearRequest(this, shards, namespace).run();
     }
 
     public Download open(Value value) {

@@ -1,5 +1,6 @@
 package io.stave.server.replica.codec;
 
+import io.stave.server.service.ClearCommand;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Add;
 import io.stave.server.service.Command.AddChunk;
@@ -113,6 +114,8 @@ public final class TransactionCodec {
     private static final byte ADD_DECIMAL_TO_FIELD = 19;
     private static final byte SPLIT_INHERITING = 20;
     private static final byte HAND_OFF_WITH_VERSION = 21;
+    private static final byte CLEAR = 22;
+    private static final byte REPORT_DELETES = 23;
 
     private static final int HAS_CHUNKS = 1;
     private static final int HAS_CONTENT_TYPE = 2;
@@ -239,6 +242,12 @@ public final class TransactionCodec {
         } else if (command instanceof RaiseVersions raise) {
             begin(RAISE_VERSIONS, raise.key(), out);
             out.writeLong(raise.epoch());
+        } else if (command instanceof ClearCommand.Clear clear) {
+            out.writeByte(CLEAR);
+            LengthPrefixed.write(clear.namespace().name().getBytes(StandardCharsets.US_ASCII), out);
+            out.write(clear.slots().encode());
+        } else if (command instanceof ClearCommand.ReportDeletes) {
+            out.writeByte(REPORT_DELETES);
         } else if (command instanceof HashCommand change) {
             write(change, out);
         } else if (command instanceof HandOff handOff) {
@@ -379,6 +388,12 @@ public final class TransactionCodec {
             long known = kind == HAND_OFF ? HandOff.NO_VERSION : in.getLong();
             boolean sure = kind == HAND_OFF || in.get() != 0;
             return new HandOff(command(in), taken, since, known, sure);
+        }
+        if (kind == CLEAR) {
+            return new ClearCommand.Clear(Namespace.of(text(in)), Slots.decode(in));
+        }
+        if (kind == REPORT_DELETES) {
+            return new ClearCommand.ReportDeletes();
         }
         NamespacedKey key = key(in);
         return switch (kind) {

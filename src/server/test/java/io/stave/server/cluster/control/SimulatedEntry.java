@@ -1,5 +1,6 @@
 package io.stave.server.cluster.control;
 
+import io.stave.server.service.ClearCommand;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.server.cluster.route.Regions;
 import io.stave.server.cluster.route.ShardMap;
@@ -148,6 +149,11 @@ final class SimulatedEntry {
             write.setVersion(index);
             all.remove(key);
             return write;
+        }
+
+        @Override
+        public Result execute(ClearCommand command) {
+            throw new UnsupportedOperationException("not used by any step");
         }
 
         @Override
