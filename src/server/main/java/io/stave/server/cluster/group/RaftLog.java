@@ -13,6 +13,7 @@ import com.alipay.sofa.jraft.option.LogStorageOptions;
 import com.alipay.sofa.jraft.storage.LogStorage;
 import io.stave.Batch;
 import io.stave.CorruptionException;
+import io.stave.Range;
 import io.stave.ReadOnlyStave;
 import io.stave.Stave;
 import io.stave.StaveException;
@@ -22,17 +23,14 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,8 +43,7 @@ import org.jspecify.annotations.Nullable;
  * 'c'         the indices (8 each) of configuration entries, so that startup need not scan the log
  * </pre>
  *
- * <p>The bounds define which entries exist, and are updated in the same batch as the entries. Anything outside them is
- * garbage, which is deleted afterwards or at the next start.
+ * <p>The bounds define which entries exist, and are updated in the same batch that puts or drops entries.
  */
 public final class RaftLog implements LogStorage {
 
@@ -64,7 +61,6 @@ public final class RaftLog implements LogStorage {
 
     private final Stave store;
     private final int group;
-    private final RaftLogPurger purger;
     private final @Nullable Path directory;
     private final StallTimer appending = new StallTimer();
     private @Nullable LogEntryEncoder encoder;
@@ -97,7 +93,7 @@ public final class RaftLog implements LogStorage {
      * @param store must sync its writes by default; it is not closed with the log
      */
     public RaftLog(Stave store, int group) {
-        this(store, group, null, Runnable::run);
+        this(store, group, null);
     }
 
     /**
@@ -105,10 +101,8 @@ public final class RaftLog implements LogStorage {
      * failed. If JRaft cannot read an entry's term, it leaks a lock and the node hangs.
      *
      * @param directory the store's directory
-     * @param background deletes truncated entries
      */
-    RaftLog(Stave store, int group, @Nullable Path directory, Executor background) {
-        this.purger = new RaftLogPurger(store, background);
+    RaftLog(Stave store, int group, @Nullable Path directory) {
         this.store = store;
         this.group = group;
         this.directory = directory;
@@ -149,13 +143,21 @@ public final class RaftLog implements LogStorage {
             for (long index : changes) {
                 loadConfiguration(options.getConfigurationManager(), index);
             }
-            purger.keepFrom(key(first));
-            purger.deleteLater(store.range(key(0), key(first)));
-            purger.delete(store.range(key(last + 1), key('b')));
+            // Releases before 0.10 delete truncated entries after they have moved the bounds.
+            dropIfAny(key(0), key(first));
+            dropIfAny(key(last + 1), key('b'));
             return true;
         } catch (StaveException | LogEntryCorruptedException e) {
             LOG.log(Level.ERROR, "cannot open the Raft log: " + e.getMessage());
             return false;
+        }
+    }
+
+    private void dropIfAny(byte[] from, byte[] to) {
+        try (Range.Cursor<byte[]> keys = store.range(from, to).keys()) {
+            if (keys.hasNext()) {
+                var unused = store.apply(new Batch().dropRange(from, to));
+            }
         }
     }
 
@@ -175,13 +177,11 @@ public final class RaftLog implements LogStorage {
 
     /** Deletes everything stored for this group, so that its number can be reused. */
     public void deleteAll() {
-        purger.delete(
-                store.prefix(ByteBuffer.allocate(Integer.BYTES).putInt(group).array()));
+        dropIfAny(key(0), key('z'));
     }
 
     @Override
     public synchronized void shutdown() {
-        purger.close();
         isShutDown = true; // The shared store is closed by its owner.
         if (closedStore != null) {
             closedStore.close();
@@ -344,30 +344,29 @@ public final class RaftLog implements LogStorage {
         last = newLast;
     }
 
-    /** Moves the bounds, then deletes the entries outside them. */
+    /** Moves the bounds, and drops the entries outside them. */
     private boolean cut(long newFirst, long newLast) {
-        long oldFirst = first;
-        long end = last + 1;
         try {
             Batch batch = new Batch();
+            drop(batch, first, Math.min(newFirst, last + 1));
+            drop(batch, Math.max(newLast + 1, first), last + 1);
             if (changes.removeIf(index -> index < newFirst || index > newLast)) {
                 addChanges(batch);
             }
             commit(batch, newFirst, newLast);
-            purger.keepFrom(key(newFirst));
-            purger.deleteLater(keys(oldFirst, Math.min(newFirst, end)));
-            purger.delete(keys(Math.max(newLast + 1, oldFirst), end)); // The next append reuses these keys.
             return true;
         } catch (StoreClosedException e) {
-            return false; // The next start cleans up.
+            return false; // The node is stopping, or reopening the log.
         } catch (StaveException e) {
             LOG.log(Level.ERROR, "cannot truncate the Raft log: " + e.getMessage());
             return false;
         }
     }
 
-    private Iterator<byte[]> keys(long from, long to) {
-        return LongStream.range(from, to).mapToObj(this::key).iterator();
+    private void drop(Batch batch, long from, long to) {
+        if (from < to) {
+            batch.dropRange(key(from), key(to));
+        }
     }
 
     /** Refuses to truncate applied entries. A leader that tries to was elected by nodes that have lost them. */

@@ -12,7 +12,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** The store that holds the Raft logs of all groups on this node, so that one fsync serves several groups. */
@@ -64,8 +63,8 @@ public final class RaftLogStore implements AutoCloseable {
     }
 
     /** The log of a group that is about to start. */
-    RaftLog of(int group, Executor background) {
-        return new RaftLog(open(), group, directory, background);
+    RaftLog of(int group) {
+        return new RaftLog(open(), group, directory);
     }
 
     private Stave openStore() {

@@ -168,8 +168,7 @@ public final class RaftMember implements AutoCloseable {
             context.clock().applied(replica.time());
             NodeImpl starting = (NodeImpl) RaftServiceFactory.createRaftNode(context.name(), context.self());
             node = starting;
-            RaftLog entries =
-                    context.node().log().of(context.number(), context.node().maintenance());
+            RaftLog entries = context.node().log().of(context.number());
             entries.protectApplied(replica::applied);
             entries.onDamage(context.damage()::foundInLog);
             ReplicaStateMachine stateMachine =

@@ -66,11 +66,11 @@ class DamagedLogTest {
     @BeforeEach
     void restartAndDamage() throws IOException {
         store = new RaftLogStore(directory, NodeHost.of(directory));
-        append(store.of(1, Runnable::run));
+        append(store.of(1));
         store.close();
         LogManagerOptions options = new LogManagerOptions();
         options.setGroupId("damaged");
-        options.setLogStorage(store.of(1, Runnable::run));
+        options.setLogStorage(store.of(1));
         options.setConfigurationManager(new ConfigurationManager());
         options.setLogEntryCodecFactory(LogEntryV2CodecFactory.getInstance());
         options.setRaftOptions(new RaftOptions());
@@ -140,7 +140,7 @@ class DamagedLogTest {
         try (RaftLogStore logs = node.log();
                 PeerNetwork network =
                         new PeerNetwork(CertificateAuthority.create().issue("127.0.0.1"))) {
-            append(logs.of(2, Runnable::run));
+            append(logs.of(2));
             try (LocalShard damaged = start(2, root, self, node, network);
                     LocalShard other = start(3, root, self, node, network)) {
                 damage(root);

@@ -26,13 +26,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
-import java.util.concurrent.Executor;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the log storage contract that JRaft relies on, with another group's log in the same store. */
 @Tag("long")
@@ -50,15 +47,11 @@ class RaftLogTest {
     }
 
     private RaftLog log(Stave store, int group) {
-        return log(store, group, Runnable::run);
-    }
-
-    private RaftLog log(Stave store, int group, Executor background) {
         members = new ConfigurationManager();
         LogStorageOptions options = new LogStorageOptions();
         options.setConfigurationManager(members);
         options.setLogEntryCodecFactory(LogEntryV2CodecFactory.getInstance());
-        RaftLog log = new RaftLog(store, group, null, background);
+        RaftLog log = new RaftLog(store, group);
         assertTrue(log.init(options));
         return log;
     }
@@ -142,7 +135,7 @@ class RaftLogTest {
             if (step % 50 == 0) {
                 check(model, first, last, log);
                 // One entry of the other group, plus the bounds and configuration changes of both.
-                long others = store.stats().keys() - model.size();
+                long others = count(store) - model.size();
                 assertTrue(others <= 5, others + " keys are not log entries");
             }
         }
@@ -213,48 +206,35 @@ class RaftLogTest {
         assertEquals(entries.size(), log.appendEntries(entries));
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void truncatedEntriesAreDeletedInTheBackground(boolean restart) {
-        List<Runnable> tasks = new ArrayList<>();
+    private static long count(Stave store) {
+        return store.prefix(new byte[0]).count();
+    }
+
+    @Test
+    void entriesThatAnEarlierReleaseLeftOutsideTheBoundsAreDroppedAtTheStart() {
         try (Stave store = open()) {
-            RaftLog log = log(store, GROUP, tasks::add);
-            append(log, 1, 2_500);
-            long keys = store.stats().keys();
+            append(log(store, GROUP), 1, 20);
+            var unused = store.put(
+                    ByteBuffer.allocate(5).putInt(GROUP).put((byte) 'b').array(),
+                    ByteBuffer.allocate(16).putLong(5).putLong(10).array());
+            var unusedToo = store.delete(
+                    ByteBuffer.allocate(5).putInt(GROUP).put((byte) 'c').array());
 
-            assertTrue(log.truncatePrefix(2_401));
-            if (restart) {
-                tasks.clear();
-                log = log(store, GROUP, tasks::add);
-            }
-
-            assertNull(log.getEntry(2_400));
-            assertEquals(keys, store.stats().keys());
-            tasks.forEach(Runnable::run);
-            assertEquals(keys - 2_400, store.stats().keys());
+            assertNotNull(log(store, GROUP).getEntry(5));
+            assertEquals(7, count(store), "six entries and the bounds");
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void pendingDeletesSpareReusedIndices(boolean newReplica) {
-        List<Runnable> tasks = new ArrayList<>();
+    @Test
+    void deletedLogLeavesNothingAndSparesOtherGroups() {
         try (Stave store = open()) {
-            RaftLog log = log(store, GROUP, tasks::add);
+            append(log(store, GROUP + 1), 1, 20);
+            long others = count(store);
+            RaftLog log = log(store, GROUP);
             append(log, 1, 20);
-            assertTrue(log.truncatePrefix(15));
-            if (newReplica) {
-                log.shutdown();
-                log.deleteAll();
-                log = log(store, GROUP);
-            }
-            assertTrue(log.reset(5));
-            append(log, 5, 6);
-
-            tasks.forEach(Runnable::run);
-
-            assertNotNull(log.getEntry(5));
-            assertNotNull(log.getEntry(6));
+            log.deleteAll();
+            assertEquals(others, count(store));
+            assertEquals(0, log(store, GROUP).getLastLogIndex());
         }
     }
 }
