@@ -11,6 +11,7 @@ import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.group.LeaderTracker;
 import io.stave.server.cluster.group.ReplicaDigestCheck;
 import io.stave.server.cluster.members.PeerMonitor;
+import io.stave.server.cluster.route.LocalShard;
 import io.stave.server.cluster.route.MemberSupervisor;
 import io.stave.server.cluster.route.Shards;
 import io.stave.server.service.MemberState;
@@ -20,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** This node's view of the cluster, as Micrometer meters named {@code stave.cluster.*}. */
 final class ClusterMetrics implements MeterBinder {
@@ -86,6 +88,18 @@ final class ClusterMetrics implements MeterBinder {
                 "",
                 "Whether this node participates without problems, 0 or 1",
                 () -> supervisor.problem().isEmpty() ? 1 : 0);
+        gauge(
+                registry,
+                "damaged.replicas",
+                "replicas",
+                "Replicas on this node whose damage has not been mended yet",
+                () -> Stream.concat(Stream.of(shards.home()), shards.here().stream())
+                        .map(LocalShard::supervisor)
+                        .filter(replica -> !replica.damage().isEmpty())
+                        .count());
+        FunctionCounter.builder("stave.cluster.rebuilds", context.node().rebuilds(), AtomicLong::get)
+                .description("Damaged replicas that this node has rebuilt; check its disk")
+                .register(registry);
         gauge(registry, "behind", "entries", "Entries that this node has not applied yet", () -> self().behind());
         TimeGauge.builder("stave.cluster.behind.time", () -> self().behindMillis(), TimeUnit.MILLISECONDS)
                 .description("Replication lag of this node, in log time")

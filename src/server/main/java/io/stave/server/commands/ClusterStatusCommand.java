@@ -86,7 +86,7 @@ public final class ClusterStatusCommand extends NodeCommand {
                 up < needed
                         ? "No majority: " + needed + " nodes have to be up to read and write."
                         : spare < 0
-                                ? "Some requests wait until more nodes are healthy."
+                                ? "Some requests may wait until more nodes are healthy."
                                 : up == needed
                                         ? "Losing any running node would stop reads and writes"
                                                 + (voters.size() < 3 ? "; three nodes survive the loss of one." : ".")
@@ -158,6 +158,9 @@ public final class ClusterStatusCommand extends NodeCommand {
         }
         if (!member.answers()) {
             return "no answer";
+        }
+        if (member.participation() == Participation.REBUILDING) {
+            return "rebuilding";
         }
         if (member.leads()) {
             return "leads";

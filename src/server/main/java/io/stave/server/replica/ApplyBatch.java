@@ -1,16 +1,16 @@
 package io.stave.server.replica;
 
-import io.stave.server.service.Namespace;
-import io.stave.server.service.ClearCommand;
 import io.stave.Batch;
 import io.stave.BatchResult;
 import io.stave.Stave;
 import io.stave.server.replica.codec.TransactionCodec;
 import io.stave.server.replica.codec.ValueCodec;
+import io.stave.server.service.ClearCommand;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.SetExpiry;
 import io.stave.server.service.HandOff;
 import io.stave.server.service.KeyState;
+import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.ServiceException;

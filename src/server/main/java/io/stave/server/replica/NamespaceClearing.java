@@ -142,12 +142,15 @@ final class NamespaceClearing {
         if (pages == 0) {
             var unused = batch.delete(ClearCommand.UNREPORTED);
         } else {
-            put(ClearCommand.UNREPORTED, ByteBuffer.allocate(Long.BYTES).putLong(pages).array());
+            put(
+                    ClearCommand.UNREPORTED,
+                    ByteBuffer.allocate(Long.BYTES).putLong(pages).array());
         }
     }
 
     /** These records live as long as those of single deletes. */
     private void put(NamespacedKey key, byte[] bytes) {
-        var unused = batch.put(key, Value.of(bytes, null, batch.now(), batch.now() + HandOff.DELETE_RETENTION_MILLIS, 0));
+        var unused =
+                batch.put(key, Value.of(bytes, null, batch.now(), batch.now() + HandOff.DELETE_RETENTION_MILLIS, 0));
     }
 }

@@ -1,6 +1,5 @@
 package io.stave.server.replica;
 
-import io.stave.server.service.ClearCommand;
 import io.stave.Durability;
 import io.stave.Options;
 import io.stave.Stave;
@@ -11,6 +10,7 @@ import io.stave.server.replica.codec.TransactionCodec;
 import io.stave.server.replica.feed.KeyChange;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.ChildShard;
+import io.stave.server.service.ClearCommand;
 import io.stave.server.service.Command.RaiseVersions;
 import io.stave.server.service.ExpiryTimeBase;
 import io.stave.server.service.Namespace;
@@ -186,7 +186,8 @@ public final class Replica extends AbstractReplica {
     public Attempt<Outcome> apply(long index, ByteBuffer entry) {
         TransactionCodec.Stamped stamped = TransactionCodec.decode(entry);
         ServiceTransaction transaction = stamped.transaction();
-        boolean clears = transaction.commands().size() == 1 && transaction.commands().get(0) instanceof ClearCommand.Clear;
+        boolean clears =
+                transaction.commands().size() == 1 && transaction.commands().get(0) instanceof ClearCommand.Clear;
         if (clears || (applyBatch != null && applyBatch.dropped() != null)) {
             commit();
         }

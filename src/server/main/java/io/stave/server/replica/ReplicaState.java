@@ -1,6 +1,5 @@
 package io.stave.server.replica;
 
-import io.stave.server.service.ClearCommand;
 import io.stave.Batch;
 import io.stave.BatchResult;
 import io.stave.Change;
@@ -14,6 +13,7 @@ import io.stave.Stave;
 import io.stave.WriteOptions;
 import io.stave.server.replica.codec.ValueCodec;
 import io.stave.server.service.ChildShard;
+import io.stave.server.service.ClearCommand;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.RaiseVersions;
 import io.stave.server.service.ExpiryTimeBase;

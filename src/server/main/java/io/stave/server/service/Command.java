@@ -580,7 +580,8 @@ public sealed interface Command
             }
             if (state.has(ClearCommand.UNREPORTED)) { // The child would not report its share.
                 throw new ServiceException(
-                        Reason.UNAVAILABLE, "the shard is still reporting the keys of a cleared namespace to its change feed");
+                        Reason.UNAVAILABLE,
+                        "the shard is still reporting the keys of a cleared namespace to its change feed");
             }
             Slots rest = Slots.of(state.get(Slots.KEY)).without(slots);
             if (rest == null) {

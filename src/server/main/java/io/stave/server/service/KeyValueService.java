@@ -197,8 +197,8 @@ public interface KeyValueService extends AutoCloseable {
     CompletableFuture<List<Namespace>> namespaces();
 
     /**
-     * Deletes all keys that a namespace holds at the time of the call, as a rule atomically in each shard. Yields
-     * false only if nothing was written.
+     * Deletes all keys that a namespace holds at the time of the call, as a rule atomically in each shard. Yields false
+     * only if nothing was written.
      */
     CompletableFuture<Boolean> clear(Namespace namespace);
 

@@ -61,6 +61,8 @@ public record MemberState(
         ACTIVE,
         /** It has stopped participating, temporarily or permanently. */
         STOPPED,
+        /** Its damaged data is being replaced with the leader's. */
+        REBUILDING,
         /** Its peers refuse it, because its release is too old. */
         REFUSED
     }

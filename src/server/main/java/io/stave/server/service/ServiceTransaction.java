@@ -61,9 +61,9 @@ public record ServiceTransaction(
         return idempotency != null
                 || commands.stream()
                         .allMatch(command -> command instanceof Command.Get
-                                || command instanceof ClearCommand.ReportDeletes
-                        || command instanceof Command.AddChunk
-                                || command instanceof Command.DropChunks);
+                                || command instanceof Command.AddChunk
+                                || command instanceof Command.DropChunks
+                                || command instanceof ClearCommand.ReportDeletes);
     }
 
     /**

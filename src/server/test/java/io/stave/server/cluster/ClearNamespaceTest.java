@@ -164,7 +164,8 @@ class ClearNamespaceTest extends TestNodes {
         ChangedKeys page = null;
         do {
             page = changes(namespace, page == null ? cursor : page.cursor());
-            deletes += page.changes().stream().filter(change -> change.deleted()).count();
+            deletes +=
+                    page.changes().stream().filter(change -> change.deleted()).count();
         } while (page.more());
         return deletes;
     }

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.StaveException;
 import io.stave.server.cluster.group.ReplicaStateMachine;
 import io.stave.server.cluster.route.LocalShard;
+import io.stave.server.cluster.route.Rebuild;
 import io.stave.server.service.Command.Add;
 import io.stave.server.service.Command.Append;
 import io.stave.server.service.Command.Put;
@@ -73,6 +74,7 @@ class ReplicaRebuildTest extends TestNodes {
 
         awaitHealthy();
         assertEquals(members, node.member().members());
+        assertEquals(1, replica.context().node().rebuilds().get());
         assertEquals(writes, number(replica.upToDate().join().get(COUNTER)));
         until(() -> SnapshotsTest.snapshot(node));
     }
@@ -151,6 +153,7 @@ class ReplicaRebuildTest extends TestNodes {
 
         assertArrayEquals(VALUE, get(node));
         until(() -> problemOf(node).contains("Start the nodes that are down"));
+        assertEquals(Rebuild.WAITING, replica.supervisor().rebuild());
         assertEquals(1, runOnce(node, new Add(COUNTER, 1)), "the damaged replica completes the quorum");
         assertFalse(holds(replica, VALUE));
 

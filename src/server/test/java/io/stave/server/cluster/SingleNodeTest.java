@@ -13,6 +13,7 @@ import io.stave.server.cluster.group.ClusterClock;
 import io.stave.server.cluster.group.EntryId;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.group.ReplicaDigestCheck.Result;
+import io.stave.server.cluster.route.Rebuild;
 import io.stave.server.cluster.route.ShardState;
 import io.stave.server.cluster.route.Shards;
 import io.stave.server.cluster.wire.ControlPlane;
@@ -89,7 +90,8 @@ class SingleNodeTest extends TestNodes {
                 false,
                 new Result(0, ""),
                 0,
-                true));
+                true,
+                Rebuild.NONE));
     }
 
     /** Otherwise a hand-off on this node would wait until the leader changes. */
@@ -134,7 +136,8 @@ class SingleNodeTest extends TestNodes {
                     false,
                     new Result(0, ""),
                     0,
-                    true);
+                    true,
+                    Rebuild.NONE);
             shards.replicas(Map.of(leader.getEndpoint(), List.of(reported)));
             assertEquals(slots == Slots.COUNT, shards.version(2) >= known + 9_000);
         }

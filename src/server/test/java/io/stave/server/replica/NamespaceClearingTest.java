@@ -12,9 +12,9 @@ import io.stave.server.replica.ReplicaChanges.Found;
 import io.stave.server.replica.ReplicaChanges.Wanted;
 import io.stave.server.replica.codec.TransactionCodec;
 import io.stave.server.service.Attempt;
+import io.stave.server.service.ChildShard;
 import io.stave.server.service.ClearCommand.Clear;
 import io.stave.server.service.ClearCommand.ReportDeletes;
-import io.stave.server.service.ChildShard;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Delete;
 import io.stave.server.service.Command.Put;
@@ -91,7 +91,8 @@ class NamespaceClearingTest {
         follow();
         fill(MANY);
         execute(CLEAR);
-        assertTrue(execute(new Put(key(1), new byte[1], null, 0, Condition.ABSENT, false)).done());
+        assertTrue(execute(new Put(key(1), new byte[1], null, 0, Condition.ABSENT, false))
+                .done());
         execute(new ReportDeletes());
 
         try (Replica late = open("late")) {
@@ -131,7 +132,10 @@ class NamespaceClearingTest {
             reached = found.reached();
         }
         assertEquals(Set.of(key(7)), copy);
-        assertEquals(2, replica.store().prefix(NamespacedKey.clusterRecord("").stored()).count(), "the mark and the drop");
+        assertEquals(
+                2,
+                replica.store().prefix(NamespacedKey.clusterRecord("").stored()).count(),
+                "the mark and the drop");
     }
 
     @Test
@@ -147,12 +151,17 @@ class NamespaceClearingTest {
     void keysAreListedOnlyForAFeedAndUpToALimit() {
         int length = NamespacedKey.MAX_LENGTH;
         for (int i = 0; i <= NamespaceClearing.MAX_LISTED_BYTES / length; i++) {
-            execute(new Put(NamespacedKey.of(Namespace.DEFAULT, ByteBuffer.allocate(length).putInt(i).array()), new byte[0]));
+            execute(new Put(
+                    NamespacedKey.of(
+                            Namespace.DEFAULT,
+                            ByteBuffer.allocate(length).putInt(i).array()),
+                    new byte[0]));
         }
         Clear clear = new Clear(Namespace.DEFAULT, Slots.ALL);
         var unused = replica.checkpoint(directory.resolve("unfollowed"));
         try (Replica unfollowed = open("unfollowed")) {
-            Result result = apply(unfollowed, ServiceTransaction.of(clear)).get().result();
+            Result result =
+                    apply(unfollowed, ServiceTransaction.of(clear)).get().result();
             assertTrue(result.done());
             assertEquals(0, result.number());
         }
@@ -211,7 +220,8 @@ class NamespaceClearingTest {
         execute(SPLIT);
 
         try (Replica child = child()) {
-            assertFalse(apply(child, ServiceTransaction.of(early)).get().result().done());
+            assertFalse(
+                    apply(child, ServiceTransaction.of(early)).get().result().done());
             assertNull(child.get(moved));
             var unused = apply(child, ServiceTransaction.of(child.handOff(early.write(), NOW)));
             assertNotNull(child.get(moved));
@@ -242,8 +252,9 @@ class NamespaceClearingTest {
     }
 
     private void fill(int count) {
-        List<Command> puts =
-                keys(count).stream().<Command>map(key -> new Put(key, new byte[1])).toList();
+        List<Command> puts = keys(count).stream()
+                .<Command>map(key -> new Put(key, new byte[1]))
+                .toList();
         execute(new ServiceTransaction(puts, List.of(), false, null));
     }
 

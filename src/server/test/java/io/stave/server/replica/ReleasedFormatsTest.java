@@ -1,6 +1,5 @@
 package io.stave.server.replica;
 
-import io.stave.server.service.ClearCommand;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.stream.Collectors.toSet;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -13,6 +12,7 @@ import io.stave.server.replica.codec.OutcomeCodec;
 import io.stave.server.replica.codec.TransactionCodec;
 import io.stave.server.replica.codec.ValueCodec;
 import io.stave.server.service.Attempt;
+import io.stave.server.service.ClearCommand;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Add;
 import io.stave.server.service.Command.AddChunk;

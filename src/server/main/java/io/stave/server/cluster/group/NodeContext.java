@@ -36,6 +36,7 @@ import org.jspecify.annotations.Nullable;
  * @param featureVersions the feature version that all nodes support
  * @param procedures runs scripts
  * @param keys publishes key events
+ * @param rebuilds counts the damaged replicas that were rebuilt
  */
 public record NodeContext(
         Executor workers,
@@ -52,7 +53,8 @@ public record NodeContext(
         AtomicLong epoch,
         FeatureVersions featureVersions,
         ProcedureRunner procedures,
-        KeyEventSource keys) {
+        KeyEventSource keys,
+        AtomicLong rebuilds) {
 
     private static final int MAINTENANCE_THREADS = 4;
 
@@ -88,7 +90,8 @@ public record NodeContext(
                 new AtomicLong(),
                 new FeatureVersions(),
                 new ProcedureRunner(),
-                new KeyEventSource());
+                new KeyEventSource(),
+                new AtomicLong());
     }
 
     /** Its threads exit when idle, so it needs no shutdown. */

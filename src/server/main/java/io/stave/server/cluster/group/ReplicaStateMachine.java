@@ -295,6 +295,7 @@ public final class ReplicaStateMachine extends StateMachineAdapter {
             replica.replace(exchange);
             replica.skipTo(index);
             if (context.damage().replaced(context.node().machine().nanos())) {
+                long unused = context.node().rebuilds().incrementAndGet();
                 LOG.log(
                         Level.WARNING,
                         "this node has rebuilt its damaged replica of " + GroupContext.displayName(context.number())

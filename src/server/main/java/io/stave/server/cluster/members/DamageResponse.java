@@ -16,8 +16,8 @@ import java.util.Map;
 
 /**
  * Decides what a replica does about its {@linkplain ReplicaDamage damage}. It is rebuilt from a healthy leader, as soon
- * as the others can commit writes without it. If a rebuild cannot help, it stops, but only while the others are a
- * healthy majority: otherwise they may need it for records that they have lost. Confined to the polling thread.
+ * as its peers can commit writes without it. If a rebuild cannot help, it stops, but only while its peers are a healthy
+ * majority: otherwise they may need it for records that they have lost. Confined to the polling thread.
  */
 final class DamageResponse {
 
@@ -56,29 +56,40 @@ final class DamageResponse {
         MemberSupervisor supervisor = shard.supervisor();
         String found = supervisor.damage();
         secondsDamaged = found.isEmpty() ? 0 : secondsDamaged + 1;
-        boolean isBlocked = false;
-        if (found.isEmpty() || supervisor.isStopped()) {
-            damage.endRebuild();
-        } else {
-            boolean healthyMajority = isMajority(
-                    voters.values().stream().filter(PeerStatus::isWell).count(), voters);
-            String hopeless = whyNoRebuildHelps(found);
-            if (hopeless.isEmpty() && mayPause(voters)) {
-                if (secondsDamaged >= SECONDS_BEFORE_PAUSE) {
-                    rebuild(found, !healthyMajority);
-                }
-            } else {
-                damage.endRebuild();
-                if (!hopeless.isEmpty() && healthyMajority) {
-                    supervisor.quarantine(hopeless);
-                } else if (hopeless.isEmpty() && shard.leads()) {
-                    resign.run();
-                }
-                isBlocked = hopeless.isEmpty() && voters.values().stream().noneMatch(PeerStatus::isBeingRebuilt);
-            }
-        }
+        boolean isBlocked =
+                !respond(found, voters, resign) && voters.values().stream().noneMatch(PeerStatus::isBeingRebuilt);
         secondsBlocked = isBlocked ? secondsBlocked + 1 : 0;
         supervisor.rebuildIsBlocked(secondsBlocked >= SECONDS_BEFORE_ADVICE);
+    }
+
+    /** Returns false if the replica needs a rebuild that cannot start yet. */
+    private boolean respond(String found, Map<PeerId, PeerStatus> voters, Runnable resign) {
+        if (found.isEmpty() || shard.supervisor().isStopped()) {
+            damage.endRebuild();
+            return true;
+        }
+        boolean healthyMajority =
+                isMajority(voters.values().stream().filter(PeerStatus::isWell).count(), voters);
+        String hopeless = whyNoRebuildHelps(found);
+        if (!hopeless.isEmpty()) {
+            damage.endRebuild();
+            if (healthyMajority) {
+                shard.supervisor().quarantine(hopeless);
+            }
+            return true;
+        }
+        PeerId leader = shard.member().leader();
+        if (leader == null || !mayPause(leader, voters)) {
+            damage.endRebuild();
+            if (shard.leads()) {
+                resign.run();
+            }
+            return false;
+        }
+        if (secondsDamaged >= SECONDS_BEFORE_PAUSE) {
+            rebuild(leader, found, !healthyMajority);
+        }
+        return true;
     }
 
     /** Returns the reason to stop the replica; empty if it can be rebuilt. */
@@ -101,9 +112,8 @@ final class DamageResponse {
     /**
      * Damaged voters still commit writes. So that they do not all pause at once, they go in the order of their names.
      */
-    private boolean mayPause(Map<PeerId, PeerStatus> voters) {
-        PeerId leader = shard.member().leader();
-        PeerStatus source = leader == null ? null : voters.get(leader);
+    private boolean mayPause(PeerId leader, Map<PeerId, PeerStatus> voters) {
+        PeerStatus source = voters.get(leader);
         if (source == null || !source.isWell()) {
             return false;
         }
@@ -119,7 +129,7 @@ final class DamageResponse {
         return !yields && isMajority(working, voters);
     }
 
-    private void rebuild(String found, boolean keepsFiles) {
+    private void rebuild(PeerId leader, String found, boolean keepsFiles) {
         if (damage.beginRebuild(keepsFiles)) {
             LOG.log(
                     Level.WARNING,
@@ -127,10 +137,6 @@ final class DamageResponse {
                             + " is being rebuilt from the leader because " + found);
         }
         long term = context.leadership().term();
-        PeerId leader = shard.member().leader();
-        if (leader == null) {
-            return;
-        }
         SnapshotRequest request =
                 new SnapshotRequest(context.number(), shard.member().applied());
         var unused = control.ask(leader.getEndpoint(), ReplicaProtocol.SNAPSHOT, request)

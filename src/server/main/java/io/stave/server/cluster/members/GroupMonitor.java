@@ -8,6 +8,7 @@ import io.stave.server.cluster.group.ReplicaDigestCheck.Result;
 import io.stave.server.cluster.machine.DiskSpaceGuard;
 import io.stave.server.cluster.route.LocalShard;
 import io.stave.server.cluster.route.MemberSupervisor;
+import io.stave.server.cluster.route.Rebuild;
 import io.stave.server.cluster.wire.ControlClient;
 import io.stave.server.service.MemberState.Data;
 import java.util.Comparator;
@@ -45,14 +46,14 @@ final class GroupMonitor {
             long applied,
             long ahead,
             Result compared,
-            String problem) {
+            Rebuild rebuild) {
 
         boolean worksDespiteDamage() {
-            return responds && problem.contains(MemberSupervisor.KEEPS_RUNNING);
+            return responds && rebuild == Rebuild.WAITING;
         }
 
         boolean isBeingRebuilt() {
-            return responds && problem.contains(MemberSupervisor.REBUILDING);
+            return responds && rebuild == Rebuild.RUNNING;
         }
     }
 

@@ -5,6 +5,7 @@ import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.group.ReplicaDigestCheck.Result;
 import io.stave.server.cluster.members.GroupMonitor.PeerStatus;
 import io.stave.server.cluster.route.LocalShard;
+import io.stave.server.cluster.route.Rebuild;
 import io.stave.server.cluster.route.ShardState;
 import io.stave.server.cluster.route.Shards;
 import io.stave.server.cluster.wire.ControlClient;
@@ -21,7 +22,7 @@ final class GroupMonitors {
 
     /** A shard member that has not reported. */
     private static final PeerStatus SILENT =
-            new PeerStatus(false, false, false, false, false, 0, 0, new Result(0, ""), "");
+            new PeerStatus(false, false, false, false, false, 0, 0, new Result(0, ""), Rebuild.NONE);
 
     /** A caller waiting for a comparison later than the one at this index. */
     private record Waiting(long after, CompletableFuture<@Nullable Void> done) {}

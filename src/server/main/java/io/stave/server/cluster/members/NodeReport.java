@@ -5,6 +5,7 @@ import com.google.protobuf.Struct;
 import io.stave.server.cluster.group.FeatureVersions;
 import io.stave.server.cluster.group.ReplicaDigestCheck.Result;
 import io.stave.server.cluster.members.StateProtocol.Introduction;
+import io.stave.server.cluster.route.Rebuild;
 import io.stave.server.cluster.route.ShardState;
 import io.stave.server.cluster.wire.ControlMessage;
 import io.stave.server.cluster.wire.Fields;
@@ -26,6 +27,7 @@ import java.util.List;
  * @param quiet whether it holds no hand-offs (writes queued for an unreachable leader) and is not about to accept any
  * @param settled the log time up to which none of its hand-offs is still pending
  * @param maxFeatureVersion the highest feature version that it supports, see {@link FeatureVersions}
+ * @param rebuild the state of its replica of the home group
  */
 public record NodeReport(
         Introduction node,
@@ -40,7 +42,8 @@ public record NodeReport(
         List<ShardState> replicas,
         boolean quiet,
         long settled,
-        int maxFeatureVersion)
+        int maxFeatureVersion,
+        Rebuild rebuild)
         implements ControlMessage {
 
     @Override
@@ -59,6 +62,7 @@ public record NodeReport(
                         "weight", weight,
                         "shards", replicas.stream().map(ShardState::encode).toList()),
                 node.encode(),
+                rebuild.encode(),
                 Fields.of("calm", quiet, "settled", settled));
     }
 
@@ -78,7 +82,8 @@ public record NodeReport(
                         .toList(),
                 Fields.isTrue(fields, "calm"),
                 Fields.number(fields, "settled"),
-                FeatureVersions.decode(fields));
+                FeatureVersions.decode(fields),
+                Rebuild.decode(fields));
     }
 
     /** The node's member name. */

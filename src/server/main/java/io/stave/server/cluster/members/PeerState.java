@@ -2,6 +2,7 @@ package io.stave.server.cluster.members;
 
 import io.stave.server.cluster.group.ReplicaDigestCheck.Result;
 import io.stave.server.cluster.members.GroupMonitor.PeerStatus;
+import io.stave.server.cluster.route.Rebuild;
 import io.stave.server.cluster.route.ShardState;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -88,7 +89,15 @@ final class PeerState {
         NodeReport last = report;
         if (last == null) {
             return new PeerStatus(
-                    responds(), connectionRefused || isMissing(), false, false, false, 0, 0, new Result(0, ""), "");
+                    responds(),
+                    connectionRefused || isMissing(),
+                    false,
+                    false,
+                    false,
+                    0,
+                    0,
+                    new Result(0, ""),
+                    Rebuild.NONE);
         }
         return new PeerStatus(
                 responds(),
@@ -99,7 +108,7 @@ final class PeerState {
                 last.state().applied(),
                 entriesAhead,
                 last.compared(),
-                last.state().problem());
+                last.rebuild());
     }
 
     /** The status of its replica of a shard. */
@@ -114,6 +123,6 @@ final class PeerState {
                 replica.applied(),
                 replica.applied() - applied,
                 replica.compared(),
-                replica.problem());
+                replica.rebuild());
     }
 }

@@ -6,6 +6,7 @@ import io.stave.server.cluster.group.RaftMember;
 import io.stave.server.cluster.group.ReplicaDigestCheck.Verdict;
 import io.stave.server.cluster.route.LocalShard;
 import io.stave.server.cluster.route.MemberSupervisor;
+import io.stave.server.cluster.route.Rebuild;
 import io.stave.server.cluster.route.Shards;
 import io.stave.server.cluster.wire.PeerNetwork;
 import io.stave.server.service.MemberState;
@@ -69,7 +70,8 @@ final class ReportBuilder {
                 shards.states(),
                 context.node().handOffs().isQuiet(),
                 context.node().handOffs().settled(),
-                FeatureVersions.LATEST);
+                FeatureVersions.LATEST,
+                supervisor.rebuild());
     }
 
     /** The wall-clock time of the most recent write in any local replica. */
@@ -120,6 +122,13 @@ final class ReportBuilder {
                 Stream.of(network.slowLinks(), progress.stall())
                         .filter(warning -> warning != null && !warning.isEmpty())
                         .collect(Collectors.joining("; ")),
-                supervisor.problem().isEmpty() && !membership.isOut() ? Participation.ACTIVE : Participation.STOPPED);
+                participation());
+    }
+
+    private Participation participation() {
+        if (supervisor.rebuild() == Rebuild.RUNNING) {
+            return Participation.REBUILDING;
+        }
+        return supervisor.problem().isEmpty() && !membership.isOut() ? Participation.ACTIVE : Participation.STOPPED;
     }
 }

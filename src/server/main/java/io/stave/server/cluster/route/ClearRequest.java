@@ -92,8 +92,9 @@ final class ClearRequest {
     private CompletableFuture<@Nullable Void> reportDeletes(int shard) {
         return shards.shard(shard)
                 .execute(ServiceTransaction.of(new ClearCommand.ReportDeletes()), Consistency.QUORUM)
-                .thenCompose(outcome ->
-                        outcome.result().number() == 0 ? CompletableFuture.completedFuture(null) : reportDeletes(shard));
+                .thenCompose(outcome -> outcome.result().number() == 0
+                        ? CompletableFuture.completedFuture(null)
+                        : reportDeletes(shard));
     }
 
     private CompletableFuture<@Nullable Void> deleteAfter(byte @Nullable [] after) {

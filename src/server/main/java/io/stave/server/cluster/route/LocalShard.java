@@ -1,6 +1,5 @@
 package io.stave.server.cluster.route;
 
-import io.stave.server.service.ClearCommand;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.Stats;
 import io.stave.Stave;
@@ -16,6 +15,7 @@ import io.stave.server.replica.procedures.CallResult;
 import io.stave.server.replica.procedures.ProcedureLocks;
 import io.stave.server.replica.procedures.ProcedureRunner;
 import io.stave.server.service.Attempt;
+import io.stave.server.service.ClearCommand;
 import io.stave.server.service.Command;
 import io.stave.server.service.HandOff;
 import io.stave.server.service.KeyValueService.Consistency;

@@ -38,11 +38,8 @@ public final class MemberSupervisor implements AutoCloseable {
     private static final String REMEDY = "; it no longer serves requests. Remove it from the cluster, empty its "
             + "directory, and let it join again";
 
-    /** Follows the damage of a replica that still commits writes. Peers recognize the text, so it must not change. */
-    public static final String KEEPS_RUNNING = "; it keeps running until it can be rebuilt";
-
-    /** Follows the damage of a replica that is paused for a rebuild. Peers recognize this too. */
-    public static final String REBUILDING = "; it is being rebuilt from the leader, and its peers serve its requests";
+    private static final String KEEPS_RUNNING = "; it keeps running until it can be rebuilt";
+    private static final String REBUILDING = "; it is being rebuilt from the leader, and its peers serve its requests";
 
     private static final String BLOCKED =
             ", which needs a healthy leader, and a majority that runs without it. Start the"
@@ -160,8 +157,22 @@ public final class MemberSupervisor implements AutoCloseable {
         if (!stopReason.isEmpty()) {
             return stopReason + remedy();
         }
-        String problem = failure.isEmpty() ? member.problem() : failure;
+        String problem = memberProblem();
         return problem.isEmpty() && context.damage().isRebuilding() ? damage() + REBUILDING : problem;
+    }
+
+    private String memberProblem() {
+        return failure.isEmpty() ? member.problem() : failure;
+    }
+
+    /** The state of this replica's rebuild, for its peers. */
+    public Rebuild rebuild() {
+        if (isStopped() || !memberProblem().isEmpty()) {
+            return Rebuild.NONE;
+        } else if (context.damage().isRebuilding()) {
+            return Rebuild.RUNNING;
+        }
+        return logDamage().isEmpty() && !damage().isEmpty() ? Rebuild.WAITING : Rebuild.NONE;
     }
 
     /** Whether the member was stopped permanently. */

@@ -1,21 +1,15 @@
 package io.stave.server.cluster.route;
 
-import static java.util.stream.Collectors.groupingBy;
-import static java.util.stream.Collectors.mapping;
-import static java.util.stream.Collectors.toList;
-
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.route.ShardMap.Part;
 import io.stave.server.replica.procedures.CallResult;
 import io.stave.server.service.Attempt;
-import io.stave.server.service.Command;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.KeyValueService.Download;
 import io.stave.server.service.KeyValueService.Item;
 import io.stave.server.service.KeyValueService.Page;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
-import io.stave.server.service.PartialWrites;
 import io.stave.server.service.Procedure.Call;
 import io.stave.server.service.Result;
 import io.stave.server.service.ServiceException;
@@ -28,10 +22,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -174,8 +166,7 @@ public final class Router {
     }
 
     /** Refreshes the shard map and repeats the call while a shard reports that the keys have moved. */
-    <T extends @Nullable Object> CompletableFuture<T> retryIfMoved(
-            Function<Deadline, CompletableFuture<T>> call) {
+    <T extends @Nullable Object> CompletableFuture<T> retryIfMoved(Function<Deadline, CompletableFuture<T>> call) {
         Deadline deadline = deadline();
         CompletableFuture<T> first = invoke(() -> call.apply(deadline));
         if (first.isDone() && !first.isCompletedExceptionally()) {

@@ -48,7 +48,8 @@ public record ShardState(
         boolean stopped,
         Result compared,
         long received,
-        boolean open)
+        boolean open,
+        Rebuild rebuild)
         implements ControlMessage {
 
     public static final long UNKNOWN = -1;
@@ -76,7 +77,8 @@ public record ShardState(
                 shard.supervisor().isStopped(),
                 shard.context().comparison().last(),
                 member.receivedBytes(),
-                true);
+                true,
+                shard.supervisor().rebuild());
     }
 
     static ShardState unopened(int number, PeerId name, String problem, boolean stopped) {
@@ -96,7 +98,8 @@ public record ShardState(
                 stopped,
                 new Result(0, ""),
                 0,
-                false);
+                false,
+                Rebuild.NONE);
     }
 
     /** The last entry of its log; one that sorts before all others if that is unknown. */
@@ -119,6 +122,7 @@ public record ShardState(
                         "members", NodeFile.names(members),
                         "learners", NodeFile.names(learners)),
                 new LastEntry(lastEntry).encode(),
+                rebuild.encode(),
                 Fields.of(
                         "logTime", logTime,
                         "applied", applied,
@@ -148,6 +152,7 @@ public record ShardState(
                 Fields.isTrue(fields, "stopped"),
                 new Result(Fields.number(fields, "digestAt"), Fields.text(fields, "digest")),
                 fields.containsFields("received") ? Fields.number(fields, "received") : UNKNOWN,
-                fields.containsFields("applied"));
+                fields.containsFields("applied"),
+                Rebuild.decode(fields));
     }
 }

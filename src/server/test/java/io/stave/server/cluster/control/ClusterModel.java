@@ -11,6 +11,7 @@ import io.stave.server.cluster.group.ReplicaDigestCheck.Result;
 import io.stave.server.cluster.members.CatchUpTracker;
 import io.stave.server.cluster.members.NodeReport;
 import io.stave.server.cluster.node.Epochs;
+import io.stave.server.cluster.route.Rebuild;
 import io.stave.server.cluster.route.Regions;
 import io.stave.server.cluster.route.ShardMap;
 import io.stave.server.cluster.route.ShardMap.Part;
@@ -140,7 +141,8 @@ final class ClusterModel {
                 replica.stopped,
                 new Result(0, ""),
                 replica.received,
-                true);
+                true,
+                Rebuild.NONE);
     }
 
     private ShardView view() {

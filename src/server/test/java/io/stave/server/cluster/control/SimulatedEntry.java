@@ -1,10 +1,10 @@
 package io.stave.server.cluster.control;
 
-import io.stave.server.service.ClearCommand;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.server.cluster.route.Regions;
 import io.stave.server.cluster.route.ShardMap;
 import io.stave.server.service.ChildShard;
+import io.stave.server.service.ClearCommand;
 import io.stave.server.service.Command;
 import io.stave.server.service.KeyState;
 import io.stave.server.service.NamespacedKey;

@@ -8,6 +8,7 @@ import io.stave.server.cluster.members.NodeReport;
 import io.stave.server.cluster.members.PeerMonitor;
 import io.stave.server.cluster.members.StateProtocol.Introduction;
 import io.stave.server.cluster.node.Epochs;
+import io.stave.server.cluster.route.Rebuild;
 import io.stave.server.cluster.route.ShardState;
 import io.stave.server.service.MemberState;
 import io.stave.server.service.MemberState.Data;
@@ -133,7 +134,8 @@ final class SimulatedPeers {
                     replica.stopped,
                     NOTHING,
                     0,
-                    true));
+                    true,
+                    Rebuild.NONE));
         }
         return states;
     }
@@ -178,6 +180,7 @@ final class SimulatedPeers {
                 states(),
                 true,
                 0,
-                node.featureVersion);
+                node.featureVersion,
+                Rebuild.NONE);
     }
 }

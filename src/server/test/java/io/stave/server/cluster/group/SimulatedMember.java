@@ -41,7 +41,8 @@ public final class SimulatedMember {
                 new AtomicLong(),
                 new FeatureVersions(),
                 new ProcedureRunner(),
-                new KeyEventSource());
+                new KeyEventSource(),
+                new AtomicLong());
         node.featureVersions().agreed(FeatureVersions.LATEST);
         node.handOffs().setSupported(true);
         return node;

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.server.cluster.group.EntryId;
 import io.stave.server.cluster.group.ReplicaDigestCheck.Result;
+import io.stave.server.cluster.route.Rebuild;
 import io.stave.server.cluster.route.ShardState;
 import io.stave.server.cluster.route.ShardView;
 import java.util.List;
@@ -36,7 +37,8 @@ class LocalStallDetectorTest {
                 false,
                 new Result(0, ""),
                 received,
-                true));
+                true,
+                Rebuild.NONE));
     }
 
     private void observe(int seconds, long applied, long received) {

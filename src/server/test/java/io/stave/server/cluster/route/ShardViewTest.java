@@ -48,7 +48,8 @@ class ShardViewTest {
                 false,
                 new Result(0, ""),
                 0,
-                true);
+                true,
+                Rebuild.NONE);
         reports.put(replica.getEndpoint(), List.of(state));
     }
 
@@ -94,7 +95,23 @@ class ShardViewTest {
         assertTrue(isLost(A));
         assertFalse(isLost(A, B), "the node is down but still a member");
         ShardState opening = new ShardState(
-                2, B, false, 0, List.of(), List.of(), EntryId.NONE, 0, 0, 0, 0, "", false, new Result(0, ""), 0, true);
+                2,
+                B,
+                false,
+                0,
+                List.of(),
+                List.of(),
+                EntryId.NONE,
+                0,
+                0,
+                0,
+                0,
+                "",
+                false,
+                new Result(0, ""),
+                0,
+                true,
+                Rebuild.NONE);
         reports.put(B.getEndpoint(), List.of(opening));
         assertFalse(isLost(A), "the node is opening its replica");
         reports.put(B.getEndpoint(), List.of());
@@ -129,7 +146,8 @@ class ShardViewTest {
                 false,
                 new Result(0, ""),
                 0,
-                true);
+                true,
+                Rebuild.NONE);
     }
 
     private List<PeerId> names() {
@@ -164,7 +182,8 @@ class ShardViewTest {
                 false,
                 new Result(0, ""),
                 0,
-                true);
+                true,
+                Rebuild.NONE);
         reports.put(D.getEndpoint(), List.of(old));
         assertEquals(List.of(), new ShardView(List.of(), List.of(), reports).survivors(2));
         reports.remove(A.getEndpoint());
@@ -193,7 +212,8 @@ class ShardViewTest {
                 true,
                 new Result(0, ""),
                 0,
-                true);
+                true,
+                Rebuild.NONE);
         reports.put(A.getEndpoint(), List.of(damaged));
         assertFalse(new ShardView(List.of(A, B), List.of(), reports).canBeCreatedFromParent(A, made));
     }
