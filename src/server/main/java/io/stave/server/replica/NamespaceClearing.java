@@ -1,5 +1,6 @@
 package io.stave.server.replica;
 
+import io.stave.Stave;
 import io.stave.Range;
 import io.stave.server.service.ClearCommand;
 import io.stave.server.service.HandOff;
@@ -55,7 +56,7 @@ final class NamespaceClearing {
             byte[] second = nextPage(keys);
             if (second.length == 0) {
                 decode(first).forEach(batch::delete);
-                return Result.done(null, 0);
+                return Result.done(null, unreported()); // those of an earlier request, which this may retry
             }
             // New replicas of a child shard are still created from the keys that have moved to it.
             if (!ReplicaReads.children(batch.store).isEmpty()) {
@@ -106,7 +107,7 @@ final class NamespaceClearing {
     }
 
     private Result drop(Namespace namespace, List<byte[]> pages) {
-        long count = Value.number(batch.get(ClearCommand.UNREPORTED));
+        long count = unreported();
         for (byte[] page : pages) {
             put(page(count++), page);
         }
@@ -119,7 +120,7 @@ final class NamespaceClearing {
     }
 
     private Result reportPage() {
-        long last = Value.number(batch.get(ClearCommand.UNREPORTED)) - 1;
+        long last = unreported() - 1;
         if (last < 0) {
             return Result.done(null, 0);
         }
@@ -136,6 +137,16 @@ final class NamespaceClearing {
 
     private static NamespacedKey page(long number) {
         return NamespacedKey.clusterRecord("unreported/" + number);
+    }
+
+    private long unreported() {
+        return Value.number(batch.get(ClearCommand.UNREPORTED));
+    }
+
+    /** The earliest log version by which the feed can have all dropped keys; 0 if it has them. */
+    static long reportedBy(Stave store) {
+        Value pages = ApplyBatch.read(store, ClearCommand.UNREPORTED);
+        return pages == null ? 0 : pages.version() + Value.number(pages);
     }
 
     private void setUnreported(long pages) {

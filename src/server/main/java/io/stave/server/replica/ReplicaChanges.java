@@ -85,13 +85,18 @@ public final class ReplicaChanges {
      *
      * @param changes the changes in version order
      * @param reached the version up to which there are no other changes
-     * @param whole the version by which the replacements of all omitted, superseded changes have appeared
+     * @param whole the version by which the replacements of all omitted, superseded changes have appeared, and the deletes
+     *     of dropped keys
      * @param isKnown whether nothing is missing; if false, the other fields are meaningless
      * @param isMarkDue whether the reader should write a new {@link #mark}
      */
     public record Found(List<KeyChange> changes, long reached, long whole, boolean isKnown, boolean isMarkDue) {
 
         static final Found UNKNOWN = new Found(List.of(), 0, 0, false, true);
+
+        Found notWholeBefore(long version) {
+            return version <= whole ? this : new Found(changes, reached, version, isKnown, isMarkDue);
+        }
     }
 
     private final ReplicaReads replica;
@@ -243,6 +248,7 @@ public final class ReplicaChanges {
                 found = stored(wanted);
             }
             replica.requireSlots(wanted.slots);
+            found = found.notWholeBefore(NamespaceClearing.reportedBy(replica.store()));
             long left = deadline - System.nanoTime();
             if (!found.isKnown || wanted.after < 0 || found.reached > wanted.after || left <= 0) {
                 future.complete(found);

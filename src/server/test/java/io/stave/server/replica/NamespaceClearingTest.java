@@ -139,6 +139,19 @@ class NamespaceClearingTest {
     }
 
     @Test
+    void neitherTheFeedNorARetryIsCompleteBeforeTheLastPage() {
+        follow();
+        fill(MANY);
+        execute(CLEAR);
+        assertEquals(3, execute(CLEAR).number());
+        for (int pages = 3; pages >= 0; pages--) {
+            Found found = changesAfter(replica.state().version());
+            assertEquals(pages > 0, found.whole() > found.reached());
+            execute(new ReportDeletes());
+        }
+    }
+
+    @Test
     void secondDropKeepsTheUnreportedKeysOfTheFirst() {
         follow();
         fill(MANY);

@@ -86,7 +86,9 @@ final class DamageResponse {
             }
             return false;
         }
-        if (secondsDamaged >= SECONDS_BEFORE_PAUSE) {
+        if (secondsDamaged == 1) {
+            LOG.log(Level.WARNING, "do not repair the damaged store: this node rebuilds it from its peers");
+        } else if (secondsDamaged >= SECONDS_BEFORE_PAUSE) {
             rebuild(leader, found, !healthyMajority);
         }
         return true;

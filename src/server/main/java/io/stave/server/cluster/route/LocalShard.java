@@ -52,7 +52,7 @@ public final class LocalShard implements ShardHandle, KeyEventSource.Watched, Au
     /** A follower that is being rebuilt repeats its request every second. */
     private static final int SNAPSHOT_OFFER_SECONDS = 5;
 
-    private static final int REPORTED_PAGES_PER_SECOND = 10;
+    private static final int REPORTED_PAGES_PER_SECOND = 30;
 
     /** A no-op entry that carries the current log time to all replicas. */
     private static final ServiceTransaction TICK = new ServiceTransaction(List.of(), List.of(), false, null);

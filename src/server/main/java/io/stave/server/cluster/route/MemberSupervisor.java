@@ -229,7 +229,9 @@ public final class MemberSupervisor implements AutoCloseable {
             return stores;
         }
         List<String> problems = new ArrayList<>(List.of(problem));
-        problems.addAll(stores.problems());
+        if (rebuild() != Rebuild.RUNNING) { // The store's advice would be to repair or reopen it.
+            problems.addAll(stores.problems());
+        }
         return new StoreHealth(
                 stores.live(),
                 stores.recovered(),

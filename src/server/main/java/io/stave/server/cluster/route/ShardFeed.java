@@ -1,5 +1,6 @@
 package io.stave.server.cluster.route;
 
+import io.stave.server.replica.Replica;
 import io.stave.ChangesLostException;
 import io.stave.server.cluster.group.FeatureVersions;
 import io.stave.server.cluster.group.NodeContext;
@@ -64,6 +65,9 @@ public final class ShardFeed implements Watchers.Source {
     private final NodeContext node;
     private final Watchers watchers;
     private final FeedLag lag;
+
+    /** By shard number, the end of the last catch-up from a local replica. */
+    private final Map<Integer, CompletableFuture<?>> localReads = new ConcurrentHashMap<>();
 
     // Guarded by this.
     private @Nullable Session run;
@@ -170,27 +174,45 @@ public final class ShardFeed implements Watchers.Source {
      */
     private CompletableFuture<Boolean> catchUp(Part part, long started, Deadline deadline) {
         long timeout = lag.isLagging(part.number()) ? LAGGING_CATCH_UP_MILLIS : CATCH_UP_MILLIS;
-        long after = watchers.reached().of(part.slots());
-        Wanted wanted = new Wanted(part.slots(), ALL, after, PAGE_SIZE, 0);
         // A local replica needs only the read index. A quorum query would also append to the log of an idle shard.
-        CompletableFuture<Found> current = shards.shard(part.number()) instanceof LocalShard local
-                ? local.upToDate().thenCompose(replica -> replica.changes().find(wanted, node.workers()))
-                : ask(part, wanted, Consistency.QUORUM, deadline);
-        return current.handleAsync(
-                        (found, failure) -> {
-                            if (failure != null
-                                    && RemoteShard.toServiceException(failure).reason() == Reason.MOVED) {
-                                throw RemoteShard.toServiceException(failure);
-                            }
-                            if (failure != null || !found.isKnown()) {
-                                return false;
-                            }
-                            watchers.publish(part.slots(), after, found.changes(), found.reached(), found.whole());
-                            lag.confirm(part.number(), started);
-                            return true;
-                        },
-                        node.workers())
+        CompletableFuture<Boolean> published = shards.shard(part.number()) instanceof LocalShard local
+                ? local.upToDate().thenCompose(replica -> publishInTurn(part, replica))
+                : publish(part, wanted -> ask(part, wanted, Consistency.QUORUM, deadline));
+        return published
+                .handle((isKnown, failure) -> {
+                    if (failure != null && RemoteShard.toServiceException(failure).reason() == Reason.MOVED) {
+                        throw RemoteShard.toServiceException(failure);
+                    }
+                    if (failure != null || !isKnown) {
+                        return false;
+                    }
+                    lag.confirm(part.number(), started);
+                    return true;
+                })
                 .completeOnTimeout(false, timeout, TimeUnit.MILLISECONDS);
+    }
+
+    /** A read from the disk may take seconds. If each request meanwhile began its own, none would finish. */
+    private CompletableFuture<Boolean> publishInTurn(Part part, Replica replica) {
+        CompletableFuture<@Nullable Void> mine = new CompletableFuture<>();
+        CompletableFuture<?> previous = localReads.put(part.number(), mine);
+        return (previous == null ? CompletableFuture.completedFuture(null) : previous)
+                .thenCompose(turn -> publish(part, wanted -> replica.changes().find(wanted, node.workers())))
+                .whenComplete((isKnown, failure) -> mine.complete(null));
+    }
+
+    /** Passes the next page to the watchers, and completes with whether it is known. */
+    private CompletableFuture<Boolean> publish(Part part, Function<Wanted, CompletableFuture<Found>> read) {
+        long after = watchers.reached().of(part.slots());
+        return read.apply(new Wanted(part.slots(), ALL, after, PAGE_SIZE, 0))
+                .thenApplyAsync(
+                        found -> {
+                            if (found.isKnown()) {
+                                watchers.publish(part.slots(), after, found.changes(), found.reached(), found.whole());
+                            }
+                            return found.isKnown();
+                        },
+                        node.workers());
     }
 
     /**
