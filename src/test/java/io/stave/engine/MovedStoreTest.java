@@ -1,5 +1,8 @@
 package io.stave.engine;
 
+import io.stave.engine.io.RealDirectory;
+import java.nio.file.StandardCopyOption;
+import java.io.Closeable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -72,6 +75,22 @@ class MovedStoreTest {
         // This process keeps running but no longer owns the store, so it must not lock others out.
         assertFalse(Files.readString(root.resolve("OWNER")).contains("pid="));
         assertArrayEquals(KEY, valueIn(root));
+    }
+
+    @Test
+    void writerAcknowledgesNothingOnceAnotherHasWaitedForItsDeletedLock() throws IOException {
+        Stave store = Stave.open(root);
+        store.put(KEY, KEY);
+        // This JVM knows that it holds LOCK, so the second writer locks a new file elsewhere.
+        try (RealDirectory second = RealDirectory.open(Files.createDirectory(root.resolve("second")))) {
+            Files.move(Files.createFile(root.resolve("new")), root.resolve("LOCK"), StandardCopyOption.ATOMIC_MOVE);
+            Closeable lock = second.tryLock("LOCK");
+            second.awaitEarlierLock();
+            StoreFailedException stopped = assertThrows(StoreFailedException.class, () -> store.put(KEY, KEY));
+            assertTrue(stopped.getCause() instanceof LockLostException, stopped::toString);
+            lock.close();
+        }
+        store.close();
     }
 
     /** A move to another file system does this. Later writes would be lost, so none may be acknowledged. */

@@ -184,6 +184,16 @@ final class LimitedDirectory implements StoreDirectory {
     }
 
     @Override
+    public void confirmLock() throws IOException {
+        files.confirmLock();
+    }
+
+    @Override
+    public void awaitEarlierLock() {
+        files.awaitEarlierLock();
+    }
+
+    @Override
     public Mapping allocate(long bytes) {
         return files.allocate(bytes);
     }

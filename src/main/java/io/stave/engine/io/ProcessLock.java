@@ -35,6 +35,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Other code may still open and close the file, for example to copy the directory, or delete it. {@link #renew}
  * therefore reacquires the lock periodically. The lock consists of two regions, so that one is held while the other is
  * reacquired.
+ *
+ * <p>If the file is deleted, another process can lock a new one at once. The two then rely on a lease: the holder
+ * {@linkplain #confirm confirms} the file before it acknowledges a write, and the newcomer
+ * {@linkplain #awaitEarlierLease waits} before it reads the log.
  */
 final class ProcessLock implements Closeable {
 
@@ -47,11 +51,21 @@ final class ProcessLock implements Closeable {
 
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
+    /** How long a confirmation is valid. One for each fsync would slow down a fast disk. */
+    static final long LEASE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
     private final String key;
     private final PinnedDirectory directory;
     private final String name;
 
     private final Mutex lock = new Mutex(LockRank.PROCESS);
+
+    private final long acquiredAt = System.nanoTime();
+
+    /** Whether this process has created the file, so that another may still hold a deleted one. */
+    private volatile boolean isNewFile;
+
+    private volatile long confirmedAt = acquiredAt - LEASE_NANOS;
 
     @GuardedBy("lock")
     private AsynchronousFileChannel channel;
@@ -154,12 +168,14 @@ final class ProcessLock implements Closeable {
 
     private static @Nullable ProcessLock tryLock(String key, PinnedDirectory directory, String name)
             throws IOException {
+        boolean isNewFile = directory.fileKey(name) == null;
         AsynchronousFileChannel channel = directory.use(
                 name, file -> open(key, file, Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE)));
         try {
             Regions regions = Regions.tryLock(channel);
             if (regions != null) {
                 ProcessLock lock = new ProcessLock(key, directory, name, channel, regions);
+                lock.isNewFile = isNewFile;
                 HELD.add(key);
                 return lock;
             }
@@ -260,6 +276,37 @@ final class ProcessLock implements Closeable {
             }
         } finally {
             lock.unlock();
+        }
+    }
+
+    /**
+     * Checks that the file has not been replaced, unless that was done within the lease.
+     *
+     * @throws LockLostException if it has
+     */
+    void confirm() throws IOException {
+        long now = System.nanoTime();
+        if (now - confirmedAt < LEASE_NANOS) {
+            return;
+        }
+        boolean isReplaced;
+        lock.lock();
+        try {
+            isReplaced = fileKey != null && !fileKey.equals(directory.fileKey(name));
+        } finally {
+            lock.unlock();
+        }
+        if (isReplaced) {
+            renew();
+        }
+        confirmedAt = now;
+    }
+
+    /** Waits until a process that holds a deleted lock file acknowledges no more writes. */
+    void awaitEarlierLease() {
+        long left = acquiredAt + LEASE_NANOS - System.nanoTime();
+        if (isNewFile && left > 0) {
+            Interrupts.sleepThrough(left);
         }
     }
 

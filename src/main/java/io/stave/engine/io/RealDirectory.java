@@ -375,6 +375,22 @@ public final class RealDirectory implements StoreDirectory {
     }
 
     @Override
+    public void confirmLock() throws IOException {
+        ProcessLock taken = lock;
+        if (taken != null) {
+            taken.confirm();
+        }
+    }
+
+    @Override
+    public void awaitEarlierLock() {
+        ProcessLock taken = lock;
+        if (taken != null) {
+            taken.awaitEarlierLease();
+        }
+    }
+
+    @Override
     public boolean isLocked(String name) throws IOException {
         checkName(name);
         ensureOpen();

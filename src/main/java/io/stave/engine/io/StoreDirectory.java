@@ -181,6 +181,16 @@ public interface StoreDirectory extends Closeable {
      */
     default void keepLock() throws IOException {}
 
+    /**
+     * Checks that no other process can have read the directory as its new owner. Cheap enough to follow each fsync.
+     *
+     * @throws LockLostException if one may have
+     */
+    default void confirmLock() throws IOException {}
+
+    /** Waits until {@link #confirmLock} fails in a process whose lock file was deleted before this one locked. */
+    default void awaitEarlierLock() {}
+
     /** Returns the free bytes available to this process. */
     long usableBytes() throws IOException;
 

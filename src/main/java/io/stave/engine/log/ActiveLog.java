@@ -425,6 +425,11 @@ public final class ActiveLog implements AutoCloseable {
                 throw errorHandler.stop(e);
             }
         }
+        try {
+            directory.confirmLock(); // another writer may have recovered the log without these records
+        } catch (IOException e) {
+            throw errorHandler.stop(e);
+        }
     }
 
     /** Writes most of what was appended to the disk, without making it durable. A failure stops the store. */

@@ -128,7 +128,6 @@ public final class Recovery {
     }
 
     private Recovered attempt() throws IOException {
-
         boolean created = !directory.exists(ManifestFile.NAME);
         if (created) {
             StoreFiles.checkNoDataFiles(directory);
@@ -157,6 +156,9 @@ public final class Recovery {
 
     private Recovered recover(Manifest manifest, KeyHash hash, KeydirLoad load, boolean created) throws IOException {
         boolean clean = manifest.segments().stream().allMatch(ListedSegment::isSealed);
+        if (!clean) {
+            directory.awaitEarlierLock();
+        }
         RecoveryPlan plan = new RecoveryInspection(directory, manifest, progress).inspect(load);
         // Only this open can tell that a table is unusable, and another keydir does not validate them.
         Collection<String> unusableTables = load.keydir() instanceof CompactKeydir
