@@ -46,7 +46,8 @@ record Schedule(long seed, int nodes, int latencyMillis, List<Step> steps) {
         SNAPSHOT,
         ELECTION,
         SPLIT,
-        CLEANING
+        CLEANING,
+        FLUSH
     }
 
     private static final Set<Kind> HARMLESS = EnumSet.of(Kind.REQUEST, Kind.SNAPSHOT, Kind.CLEANING, Kind.CLOCK_JUMP);
@@ -70,7 +71,7 @@ record Schedule(long seed, int nodes, int latencyMillis, List<Step> steps) {
             steps.add(new Step(1_500 + random.nextInt(MILLIS), Kind.REQUEST, random.nextLong()));
         }
         List<Kind> kinds = new ArrayList<>(List.of(Kind.values()));
-        kinds.remove(Kind.REQUEST);
+        kinds.removeAll(List.of(Kind.REQUEST, Kind.FLUSH));
         if (random.nextBoolean()) { // With fewer event types, they coincide more often.
             Collections.shuffle(kinds, random);
             kinds = kinds.subList(0, 4);
@@ -80,6 +81,14 @@ record Schedule(long seed, int nodes, int latencyMillis, List<Step> steps) {
         }
         for (int i = random.nextInt(MAX_FAULTS); i > 0; i--) {
             add(kinds.get(random.nextInt(kinds.size())), random, steps);
+        }
+        if (seed % 4 == 1) { // Just before another event, so that faults and splits interrupt some.
+            Random more = new Random(-seed);
+            for (Step step : List.copyOf(steps)) {
+                if (step.kind() != Kind.REQUEST && more.nextInt(3) == 0) {
+                    steps.add(new Step(Math.max(0, step.millis() - more.nextInt(50)), Kind.FLUSH, more.nextLong()));
+                }
+            }
         }
         if (seed % 3 == 0) { // Keep logs short, as under heavy load, so that even a brief outage requires a snapshot.
             Random more = new Random(~seed);

@@ -150,6 +150,7 @@ final class Simulation {
                         .filter(process::has)
                         .forEach(group -> process.raft(group).startElection(true)));
             case SPLIT -> cluster.split(node);
+            case FLUSH -> on(node, process -> NamespaceFlush.run(process, world, random));
             case CLEANING -> on(node, Process::clean);
         }
     }
