@@ -215,8 +215,10 @@ final class CheckpointTarget implements Closeable {
                 preserved = PreservedCheckpoint.create(directory, previous);
             }
             for (ListedSegment segment : keptSegments) {
-                // A hint's filter depends on the secret. It may be a link although its segment is a copy.
-                if (rebuilt || !copier.mayKeep(HintFile.name(segment.id()))) {
+                // A hint's filter depends on the secret. It may be a link although its segment is a copy, or the store
+                // may have written it only after the last checkpoint.
+                String hint = HintFile.name(segment.id());
+                if (rebuilt || !directory.exists(hint) || !copier.mayKeep(hint)) {
                     copier.replaceHint(segment);
                 }
             }

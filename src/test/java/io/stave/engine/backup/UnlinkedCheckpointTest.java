@@ -1,6 +1,7 @@
 package io.stave.engine.backup;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.CheckpointOptions;
 import io.stave.Stave;
@@ -30,6 +31,23 @@ class UnlinkedCheckpointTest {
             store.checkpoint(backup, COPY);
 
             assertFalse(Files.isSameFile(backup.resolve(hint), directory.resolve(hint)));
+        }
+    }
+
+    /** After a crash, the store may write a hint only once a checkpoint has taken its segment. */
+    @Test
+    void updateAddsTheMissingHintOfASegmentThatItKeeps(@TempDir Path path) throws IOException {
+        Path backup = path.resolve("backup");
+        try (Stave store = Stave.open(path.resolve("store"))) {
+            store.put(new byte[1], new byte[1]);
+            store.checkpoint(backup, COPY);
+            Path hint =
+                    backup.resolve(store.stats().segments().get(0).fileName().replace(".seg", ".hint"));
+            Files.delete(hint);
+
+            store.checkpoint(backup, COPY);
+
+            assertTrue(Files.exists(hint));
         }
     }
 }
