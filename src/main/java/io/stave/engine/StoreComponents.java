@@ -80,7 +80,7 @@ public final class StoreComponents {
             storage.directory.keepLock();
             maintenance.imageSaver.tick();
             maintenance.scrubber.tick();
-            writes.sealer.tick();
+            writes.tick();
             if (statsFile.update()) {
                 storage.errorHandler.recoverable().succeeded(Work.STATS);
             }

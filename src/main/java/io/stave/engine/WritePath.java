@@ -82,6 +82,14 @@ public final class WritePath {
         this.blobs = new Blobs(storage, blobCommit);
     }
 
+    /** Called once per second. Appends would not notice that their file was deleted, and no backup has them yet. */
+    void tick() {
+        sealer.tick();
+        if (log.hasDeletedFile()) {
+            queue.forceThen(log::roll);
+        }
+    }
+
     private void appendSyncMarker() {
         queue.atBarrier(log::appendSyncMarker);
     }

@@ -1,8 +1,5 @@
 package io.stave.engine;
 
-import io.stave.engine.io.RealDirectory;
-import java.nio.file.StandardCopyOption;
-import java.io.Closeable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -14,17 +11,23 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.stave.Stave;
 import io.stave.StoreFailedException;
 import io.stave.engine.io.LockLostException;
+import io.stave.engine.io.RealDirectory;
+import io.stave.engine.support.Background;
 import io.stave.engine.support.QuietLog;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that a writer never modifies another store that has taken over its path, nor its own store after losing the
@@ -91,6 +94,26 @@ class MovedStoreTest {
             lock.close();
         }
         store.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void deletedActiveSegmentIsRestoredByTheRunningStoreOrItsClose(boolean closesAtOnce) throws IOException {
+        try (Stave store = Stave.open(root)) {
+            store.put(new byte[2], KEY);
+            Path segment = root.resolve(store.stats().segments().get(0).fileName());
+            Files.delete(segment);
+            store.put(KEY, KEY);
+            if (!closesAtOnce) {
+                Background.await(() -> Files.exists(segment));
+                store.put(new byte[3], KEY);
+            }
+        }
+        try (Stave store = Stave.open(root)) {
+            assertArrayEquals(KEY, store.get(new byte[2]));
+            assertArrayEquals(KEY, store.get(KEY));
+            assertEquals(closesAtOnce ? 2 : 3, store.stats().keys());
+        }
     }
 
     /** A move to another file system does this. Later writes would be lost, so none may be acknowledged. */

@@ -432,6 +432,11 @@ public final class ActiveLog implements AutoCloseable {
         }
     }
 
+    /** Whether the file of an unsealed segment was deleted. Its seal restores it. */
+    public boolean hasDeletedFile() {
+        return unsealed.stream().anyMatch(SegmentAppender::isFileDeleted);
+    }
+
     /** Writes most of what was appended to the disk, without making it durable. A failure stops the store. */
     void writeBack() {
         for (SegmentAppender appender : unsealed) {

@@ -2,6 +2,7 @@ package io.stave.engine.log;
 
 import io.stave.StaveException;
 import io.stave.engine.common.BackgroundErrorHandler;
+import io.stave.engine.common.Failures;
 import io.stave.engine.common.Futures;
 import io.stave.engine.common.RecoverableErrors.Work;
 import io.stave.engine.common.StoreLog;
@@ -196,6 +197,9 @@ public final class Sealer {
     }
 
     private void seal(SegmentAppender appender, ListedSegment entry) throws ForceFailedException {
+        if (appender.isFileDeleted()) {
+            restore(appender);
+        }
         boolean hasZeros = unmapZeros(appender); // first, so that its readers leave during the fsyncs
         hints.make(entry, appender.segment(), appender.drops().records());
         manifestEditor.seal(entry, appender.drops());
@@ -203,6 +207,19 @@ public final class Sealer {
         if (hasZeros) {
             trim(appender);
         }
+    }
+
+    private void restore(SegmentAppender appender) {
+        String name = appender.segment().name();
+        try {
+            appender.restoreFile();
+        } catch (IOException e) {
+            throw Failures.translate("restoring the deleted segment " + name + " from memory", e, errorHandler);
+        }
+        logger.warn(
+                "another program has deleted " + name + ", which the store has restored from memory. Run 'stave verify'"
+                        + " to see whether other files are missing.",
+                null);
     }
 
     private boolean unmapZeros(SegmentAppender appender) {

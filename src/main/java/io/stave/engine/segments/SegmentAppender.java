@@ -409,6 +409,29 @@ public final class SegmentAppender implements Closeable {
         marked = offset;
     }
 
+    /** Whether another program has deleted the file, so that only this process still has its records. */
+    public boolean isFileDeleted() {
+        try {
+            return !isEmpty() && !directory.exists(segment.name());
+        } catch (IOException e) {
+            return false; // a failing disk is reported by the next write
+        }
+    }
+
+    /**
+     * Writes a deleted file again, from its mapping. Call it after the last append, and before the segment is sealed.
+     */
+    public void restoreFile() throws IOException {
+        String temporary = segment.name() + ".tmp";
+        directory.delete(temporary);
+        try (WritableFile copy = directory.create(temporary)) {
+            copy.write(segment.mapping().buffer().slice(0, (int) segment.length()), 0);
+            copy.force();
+        }
+        directory.rename(temporary, segment.name());
+        directory.forceNames();
+    }
+
     /** Records that a checkpoint ends the segment. It links the file, whose length must not change after that. */
     public void endEarly() {
         endedEarly = true;
