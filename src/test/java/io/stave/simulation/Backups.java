@@ -14,15 +14,19 @@ import io.stave.StoreClosedException;
 import io.stave.StoreIOException;
 import io.stave.engine.StoreInternals;
 import io.stave.engine.backup.SimulatedRestore;
+import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.lock.Platform;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -65,6 +69,9 @@ final class Backups {
     /** The states of the checkpoints that have a value which the store has lost (I20). */
     private final Map<SimulatedDirectory, Value[]> lastCopies = new IdentityHashMap<>();
 
+    /** The checkpoints that have lost a file since their last update. */
+    private final Set<SimulatedDirectory> damaged = Collections.newSetFromMap(new IdentityHashMap<>());
+
     /** Copies of the whole directory, to which the store can be rolled back. */
     private final List<Copy> rollbacks = new ArrayList<>();
 
@@ -84,6 +91,9 @@ final class Backups {
         }
         SimulatedDirectory target = updates ? previous : new SimulatedDirectory();
         previous = null;
+        if (updates && !lastCopies.containsKey(target) && dice.oneIn(4)) {
+            damage(target, dice);
+        }
         CheckpointOptions options =
                 CheckpointOptions.defaults().verify(dice.oneIn(2)).link(dice.oneIn(2));
         take(
@@ -91,6 +101,22 @@ final class Backups {
                 target,
                 updates,
                 options);
+    }
+
+    /** The update has to notice that a file is missing or too short, and transfer it again. */
+    private void damage(SimulatedDirectory checkpoint, Dice dice) {
+        List<String> names = Disks.list(checkpoint, dice.of(".seg", ".blob"));
+        if (!names.isEmpty()) {
+            String name = dice.among(names);
+            run.log("shorten or delete " + name + " in the last checkpoint");
+            damaged.add(checkpoint);
+            run.hardware.linked(checkpoint, name, null);
+            if (dice.oneIn(2)) {
+                Disks.delete(checkpoint, name);
+            } else {
+                checkpoint.damage(name, Arrays.copyOf(Disks.read(checkpoint, name), dice.below(SegmentHeader.LENGTH)));
+            }
+        }
     }
 
     /** More than may be unfinished. */
@@ -104,6 +130,7 @@ final class Backups {
         run.log("checkpoint, " + call + ", " + options + (updates ? " into the last one" : ""));
         ProcessDirectory access = run.host.access(target);
         Stave store = run.host.store();
+        List<String> before = Disks.list(run.host.copy(), "");
         CompletableFuture<CheckpointReport> report =
                 switch (call) {
                     case BLOCKING -> completedFuture(StoreInternals.checkpoint(store, access, options));
@@ -112,6 +139,9 @@ final class Backups {
                         completedFuture(StoreInternals.serverCheckpoint(store, access, call == Call.FOR_UPLOAD));
                 };
         boolean link = options.link() || call == Call.FOR_UPLOAD || call == Call.FOR_REPLICA;
+        if (call == Call.BLOCKING && run.host.faults.hindrance() == null) {
+            run.reports.hasCaches(target, before, link && !updates);
+        }
         ProcessDirectory source = run.host.process();
         SimulatedDirectory disk = run.host.disk();
         CheckpointReport earlier = updates ? backups.get(backups.size() - 1).report : null;
@@ -185,7 +215,7 @@ final class Backups {
         } else {
             run.reports.checkpointed(report, taken.target, taken.earlier != null, taken.link);
         }
-        if (taken.earlier != null && !taken.sourceFailed.getAsBoolean()) {
+        if (!damaged.remove(taken.target) && taken.earlier != null && !taken.sourceFailed.getAsBoolean()) {
             run.reports.updated(report, taken.earlier, taken.link);
         }
         run.ledger.make(
@@ -197,6 +227,7 @@ final class Backups {
                                                 run.hardware.isLink(taken.target, file.name(), run.host.disk())),
                         "a checkpoint without links shares a file"));
         checkPreserved(taken.target, files);
+        run.reports.hasOldestFormat(files);
         Backup backup = new Backup(report, taken.state);
         verify(backup);
         backups.add(backup);

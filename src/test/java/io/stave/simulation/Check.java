@@ -117,6 +117,17 @@ enum Check {
     /** {@code stave info} and {@code stave hint show} agree with the model. */
     COMMAND_REPORTS(30),
 
+    /** The commands that copy and mend a store do to real files what the simulation expects. */
+    COMMANDS(99),
+    /** The zeros that are written ahead of the log overwrite no record. */
+    BURST(99),
+    /** A store without a drop stays readable for the releases before 0.8, and so do its copies. */
+    FORMAT(99),
+    /** The first asynchronous put that a full disk refuses fails its future, and the next throws. */
+    ASYNC_REFUSAL(20),
+    /** The inspection of a keydir image names its damaged tables. */
+    IMAGE_REPORT(50),
+
     /** An idle store changes no file. */
     IDLE_COST(15),
     SIZE_COST(20),

@@ -32,7 +32,9 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -154,6 +156,11 @@ class ChecksFailTest {
                     case READ_ONLY_REPORTS -> () -> withMissingKey(Operation.READ_ONLY_REPORTS);
                     case COMMAND_VERIFY -> this::damageABlob;
                     case COMMAND_REPORTS -> () -> withMissingKey(Operation.COMMANDS);
+                    case COMMANDS -> () -> withWrongValues(Operation.OPERATOR);
+                    case BURST -> () -> withLie("put", (store, in, truth) -> 1L, Operation.BURST);
+                    case FORMAT -> this::dropUnnoticed;
+                    case ASYNC_REFUSAL -> this::neverThrowARefusal;
+                    case IMAGE_REPORT -> () -> run.reports.image(run.host.copy(), Set.of("00.table"));
                     case REFUSAL -> this::acceptAnyChunk;
                     case INTERVAL -> this::ignoreIntervals;
                     case DAMAGED_BACKUP -> this::damageABackupUnnoticed;
@@ -193,7 +200,8 @@ class ChecksFailTest {
 
     /** Runs a script on a store that has all keys. */
     private @Nullable Throwable simulate(Check check, BiConsumer<Simulation, Dice> script) {
-        boolean smallDisk = check == Check.FULL_DISK || check == Check.INDEPENDENT_WRITES;
+        boolean smallDisk =
+                check == Check.FULL_DISK || check == Check.ASYNC_REFUSAL || check == Check.INDEPENDENT_WRITES;
         Configuration configuration = new Configuration(
                 KeyUniverse.Shape.TEXT,
                 KEYS,
@@ -389,6 +397,22 @@ class ChecksFailTest {
                 "beginUpload",
                 (store, in, truth) -> lying(BlobUpload.class, (BlobUpload) truth.call(), "write", (s, i, t) -> null),
                 Operation.MISUSE);
+    }
+
+    private void dropUnnoticed() {
+        run.store().dropPrefix(new byte[] {-1});
+        run.host.restart(dice);
+    }
+
+    private void neverThrowARefusal() {
+        Lie lenient = (store, in, truth) -> {
+            try {
+                return truth.call();
+            } catch (StoreFullException e) {
+                return CompletableFuture.failedFuture(e);
+            }
+        };
+        withLie("applyAsync", lenient, Operation.REOPEN, Operation.FILL_DISK);
     }
 
     private void ignoreIntervals() {

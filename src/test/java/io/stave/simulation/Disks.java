@@ -1,5 +1,7 @@
 package io.stave.simulation;
 
+import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.SimulatedDirectory;
@@ -34,6 +36,14 @@ final class Disks {
     static SegmentHeader header(SimulatedDirectory disk, String segment) {
         try (ReadableFile file = disk.open(segment)) {
             return SegmentHeader.read(file);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    static Manifest manifest(SimulatedDirectory disk) {
+        try {
+            return ManifestFile.read(disk);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

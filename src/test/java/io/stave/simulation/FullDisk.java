@@ -1,6 +1,8 @@
 package io.stave.simulation;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Durability;
 import io.stave.SegmentStats;
@@ -51,12 +53,34 @@ final class FullDisk {
         if (next > 0) {
             apply(puts(0, next, value));
         }
+        boolean asynchronous = dice.oneIn(2);
         for (int step = Math.max(1, keys / 40); next < 2 * keys; next += step) {
-            if (apply(puts(next, next + step, value)).failure != null) {
+            List<Effect> puts = puts(next, next + step, value);
+            if (asynchronous ? isRefusedAsynchronously(puts) : apply(puts).failure != null) {
                 return true;
             }
         }
         return false;
+    }
+
+    private boolean isRefusedAsynchronously(List<Effect> puts) {
+        boolean fitted = apply(List.of(smallPut(0))).failure == null;
+        boolean[] threw = new boolean[1];
+        Write first = Writes.one(run, dice, writes -> writes.applyAsync(puts, threw));
+        if (!(first.failure instanceof StoreFullException)) {
+            return first.failure != null;
+        }
+        boolean firstThrew = threw[0];
+        Write second = Writes.one(run, dice, writes -> writes.applyAsync(puts, threw));
+        boolean blobs =
+                ((Effect.Put) puts.get(0)).bytes().length > run.host.options().blobThreshold();
+        String reason =
+                !fitted || blobs || second.failure == null ? "no two refused records" : run.host.faults.disturbance();
+        run.ledger.makeUnless(reason, Check.ASYNC_REFUSAL, () -> {
+            assertFalse(firstThrew, "the first refusal is thrown");
+            assertTrue(threw[0], "the second refusal is left to its future");
+        });
+        return true;
     }
 
     private List<Effect> puts(int first, int end, byte[] value) {

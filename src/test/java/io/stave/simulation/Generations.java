@@ -2,10 +2,12 @@ package io.stave.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.BackupException;
 import io.stave.BackupException.Reason;
+import io.stave.CorruptionException;
 import io.stave.ReadOnlyStave;
 import io.stave.backup.repository.BackupGenerations;
 import io.stave.backup.repository.BackupVerifier;
@@ -111,6 +113,27 @@ final class Generations {
         }
     }
 
+    /** A backup from another process must name the file that holds a damaged or missing live value. */
+    void refusesDamaged(SimulatedDirectory store, String file) {
+        run.log("back up a damaged copy");
+        ProcessDirectory process = run.host.access(store);
+        try (Repository repository =
+                Repository.open(new DirectoryTarget(new SimulatedTree().access(process)), "backups", true)) {
+            run.ledger.make(Check.DAMAGED_BACKUP, () -> {
+                RuntimeException refusal = assertThrows(
+                        RuntimeException.class,
+                        () -> StoreBackup.create(
+                                repository, RunningStore.of(process), Duration.ZERO, (done, total) -> {}, run::log));
+                assertTrue(
+                        refusal instanceof BackupException || refusal instanceof CorruptionException,
+                        refusal::toString);
+                assertTrue(refusal.getMessage().contains(file), refusal::toString);
+                assertEquals(List.of(), repository.list());
+            });
+        }
+        run.ledger.make(Check.LEAKS, () -> assertEquals(List.of(), process.held(), "after a refused backup"));
+    }
+
     private void warned(String warning) {
         run.log(warning);
         run.ledger.make(
@@ -159,6 +182,7 @@ final class Generations {
             throw new UncheckedIOException(e);
         }
         run.ledger.make(Check.LEAKS, () -> assertEquals(List.of(), process.held(), "after a restore"));
+        run.reports.hasOldestFormat(restored);
         return restored.afterCrash(CrashState.syncedOnly());
     }
 

@@ -262,6 +262,9 @@ final class Host implements StoreListener {
             run.history.durableUpTo(run.history.lastVersion());
         }
         closedCleanly = clean && faults.hindrance() == null;
+        if (closedCleanly) {
+            run.reports.hasOldestFormat(copy());
+        }
         endProcess(dice);
     }
 

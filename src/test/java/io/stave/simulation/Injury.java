@@ -7,6 +7,7 @@ import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.io.SimulatedDirectory;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +20,7 @@ final class Injury {
     private final SimulatedDirectory files;
     private final Map<String, List<SegmentRecord>> segments = new TreeMap<>();
     private final boolean losesManifest;
+    private final String cache;
     private boolean losesSegment;
     private boolean staleManifest;
     private boolean mayHaveLostDrop;
@@ -28,11 +30,15 @@ final class Injury {
     /** The intact content of the segments that it has damaged or deleted. */
     final Map<String, byte[]> originals = new TreeMap<>();
 
+    /** The first byte that it has changed in each segment that is still there. */
+    final Map<String, Integer> offsets = new TreeMap<>();
+
     Injury(Simulation run, SimulatedDirectory files, Dice dice) {
         this.run = run;
         this.files = files;
         Disks.list(files, ".seg").forEach(name -> segments.put(name, SegmentRecord.list(run.keys, files, name)));
         this.losesManifest = dice.oneIn(2) && segments.size() > 1; // or nothing may show that this was a store
+        this.cache = dice.oneIn(3) ? run.repairs.damageHintOrTable(files, dice) : "";
         List<String> blobs = Disks.list(files, ".blob");
         if (!blobs.isEmpty() && dice.oneIn(5)) {
             damageBlob(dice.among(blobs), dice);
@@ -54,6 +60,11 @@ final class Injury {
         return originals.isEmpty();
     }
 
+    /** The hint or table that it has damaged too, or nothing. */
+    String cache() {
+        return cache;
+    }
+
     boolean touches(String name) {
         return originals.containsKey(name);
     }
@@ -72,6 +83,10 @@ final class Injury {
 
     boolean hasLostSegment() {
         return losesSegment;
+    }
+
+    boolean hasLostHeader() {
+        return offsets.values().stream().anyMatch(offset -> offset < SegmentHeader.LENGTH);
     }
 
     boolean hasLostManifest() {
@@ -134,9 +149,50 @@ final class Injury {
             mayHaveLostDrop = true;
             losesSegment = true;
             delete(name);
+        } else if (dice.oneIn(4) && isDescribed(hint) && !segments.get(name).isEmpty()) {
+            loseRange(name, dice);
         } else {
             flipInRecord(name, dice);
         }
+    }
+
+    private boolean isDescribed(String hint) {
+        return !Disks.list(files, hint).isEmpty() && !run.repairs.hasDamagedCache(hint);
+    }
+
+    /** Overwrites several records, as a bad sector does, or truncates the file among them. */
+    private void loseRange(String name, Dice dice) {
+        List<SegmentRecord> records = segments.get(name);
+        SegmentRecord first = dice.among(records);
+        byte[] content = Disks.read(files, name);
+        int from = first.offset() + dice.below(first.length());
+        boolean truncates = dice.oneIn(2);
+        int to = truncates ? content.length : Math.min(content.length, from + dice.upTo(2_000));
+        for (int i = from; i < to; i++) {
+            content[i] ^= (byte) (1 + dice.below(255));
+        }
+        run.log((truncates ? "truncate " : "overwrite up to byte " + to + " of ") + name + " from byte " + from);
+        files.damage(name, truncates ? Arrays.copyOf(content, from) : content);
+        records.stream()
+                .filter(record -> record.offset() < to && record.offset() + record.length() > from)
+                .forEach(this::lose);
+        cutFrom(name, first);
+        offsets.put(name, from);
+    }
+
+    private void lose(SegmentRecord record) {
+        held.set(record.first(), record.end());
+        mayHaveLostDrop |= record.kind().scope() != RecordKind.Scope.KEY;
+    }
+
+    /** Notes what goes if the log is cut before the batch of this record. */
+    private void cutFrom(String name, SegmentRecord record) {
+        List<SegmentRecord> records = segments.get(name);
+        int index = Math.max(0, records.indexOf(record));
+        while (index > 0 && records.get(index - 1).continues()) {
+            index--;
+        }
+        cutAt(name, index);
     }
 
     /** Each kind of record is equally likely, since the rare ones are short. The header counts as one. */
@@ -149,16 +205,12 @@ final class Injury {
         records.forEach(record ->
                 byKind.computeIfAbsent(record.kind(), kind -> new ArrayList<>()).add(record));
         SegmentRecord victim = dice.among(dice.among(List.copyOf(byKind.values())));
-        held.set(victim.first(), victim.end());
-        mayHaveLostDrop |= victim.kind().scope() != RecordKind.Scope.KEY;
-        int index = Math.max(0, records.indexOf(victim));
-        while (index > 0 && records.get(index - 1).continues()) {
-            index--;
-        }
-        cutAt(name, index);
+        lose(victim);
+        cutFrom(name, victim);
         int offset = victim.offset() + dice.below(victim.length());
         run.log("flip byte " + offset + " of " + name + ", in " + victim);
         files.flip(name, offset);
+        offsets.put(name, offset);
     }
 
     private void cutAt(String name, int index) {

@@ -8,8 +8,6 @@ import io.stave.Stave;
 import io.stave.StoredRecord;
 import io.stave.cli.CommandResult;
 import io.stave.engine.io.SimulatedDirectory;
-import io.stave.engine.support.Background;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -38,44 +36,15 @@ final class Inspectors {
         run.promises.makeDurable();
         run.log("stave verify, info and hint show");
         SimulatedDirectory files = run.host.copy();
-        // On a thread that is not controlled, since real files have real threads. The simulation stands still.
-        Throwable[] failure = new Throwable[1];
-        try {
-            Background.start(() -> {
-                        try {
-                            inspect(run, files);
-                        } catch (AssertionError e) {
-                            failure[0] = e;
-                        }
-                    })
-                    .join();
-        } catch (Exception e) {
-            throw new AssertionError(e);
-        }
-        if (failure[0] instanceof AssertionError error) {
-            throw error;
-        }
-    }
-
-    private static void inspect(Simulation run, SimulatedDirectory files) throws IOException {
-        Path directory = Files.createTempDirectory("stave-simulation");
-        try {
-            for (String name : files.list()) {
-                Files.write(directory.resolve(name), files.content(name));
-            }
-            Inspectors inspectors = new Inspectors(run, directory);
+        RealFiles.use(real -> {
+            Inspectors inspectors = new Inspectors(run, real.copyOf(files, "store"));
             run.ledger.make(Check.COMMAND_VERIFY, inspectors::verify);
             // The commands read the system clock, so expiry is left to Promises.readOnlyReports.
             run.ledger.makeUnless(
                     run.configuration.expiringPercent() > 0 ? "expiry" : null,
                     Check.COMMAND_REPORTS,
                     inspectors::compare);
-        } finally {
-            for (String name : files.list()) {
-                Files.deleteIfExists(directory.resolve(name));
-            }
-            Files.delete(directory);
-        }
+        });
     }
 
     /** Each anomaly is harmless, or names a file that the simulation has damaged. */

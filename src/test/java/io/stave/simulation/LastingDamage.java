@@ -65,6 +65,17 @@ final class LastingDamage {
         if (run.history.current()[key] == value && dice.oneIn(2)) {
             read();
         }
+        if (run.history.current()[key] == value && isInHealth() && dice.oneIn(2)) {
+            restart();
+        }
+        if (run.history.current()[key] == value && dice.oneIn(3)) {
+            run.promises.makeDurable();
+            SimulatedDirectory copy = run.host.copy();
+            if (dice.oneIn(2)) {
+                Disks.delete(copy, file);
+            }
+            run.generations.refusesDamaged(copy, file);
+        }
         DamagedRecord.overwrite(run, key, dice);
         run.ledger.make(Check.DEAD_DAMAGE, this::mend);
     }
@@ -124,6 +135,17 @@ final class LastingDamage {
             run.idle(period.multipliedBy(2).plusSeconds(5));
             assertReported();
         });
+    }
+
+    /** Found damage is stored, so that it outlasts the process. */
+    private void restart() {
+        if (dice.oneIn(2)) {
+            run.promises.makeDurable();
+            run.idle(Duration.ofSeconds(5));
+            run.host.kill();
+        }
+        run.host.restartWithoutFaults(dice);
+        run.ledger.make(Check.DAMAGE_REPORTED, () -> assertTrue(isInHealth(), "a restart forgets " + file));
     }
 
     private void work() {

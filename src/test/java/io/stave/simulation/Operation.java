@@ -20,6 +20,7 @@ enum Operation {
     CONDITIONAL(40, 6, Writes::conditional),
     SET_EXPIRY(30, 4, Writes::setExpiry),
     RELATIVE_EXPIRY(30, 4, (run, dice) -> new RelativeExpiry(run, dice).put()),
+    KEEP_EXPIRY(20, 4, (run, dice) -> new RelativeExpiry(run, dice).putAfterOtherWrites()),
     KNOWN_CONFLICT(10, 1, Costs::knownConflict),
     BATCH(50, 8, Writes::batch),
     UPDATE(30, 4, Writes::update),
@@ -54,6 +55,8 @@ enum Operation {
     DRY_RUN(15, 1, (run, dice) -> new RepairReport(run).inspectRunningStore(dice)),
     COMMANDS(2, 1, (run, dice) -> Inspectors.check(run)),
 
+    OPERATOR(4, 1, Operator::useCheckpoint),
+    BURST(1, 1, Burst::run),
     SYNC(30, 2, (run, dice) -> run.promises.sync()),
     INTERVAL(30, 2, (run, dice) -> run.promises.interval(dice)),
     MERGE(50, 3, (run, dice) -> run.promises.mergeAll(dice)),
@@ -87,6 +90,7 @@ enum Operation {
     DAMAGE_HINT(15, 2, (run, dice) -> run.repairs.damageHint(dice)),
     DAMAGE_RECORD(20, 2, DamagedRecord::readAndOverwrite),
     LASTING_DAMAGE(20, 1, (run, dice) -> new LastingDamage(run, dice).run()),
+    DELETE_ACTIVE(10, 1, (run, dice) -> run.repairs.deleteActiveSegment(dice)),
     FOREIGN_FILES(8, 1, (run, dice) -> new ForeignFiles(run, dice).copyIn()),
     SALVAGE(10, 2, (run, dice) -> run.generations.salvage(dice)),
     REPAIR(25, 2, (run, dice) -> run.repairs.damageAndRepair(dice));
@@ -131,8 +135,9 @@ enum Operation {
             case FILL_DISK, OVERSIZED_BATCH -> configuration.volumeBytes() != Configuration.LARGE_VOLUME;
             case CONVERT -> configuration.content() == Configuration.Content.COMPRESSIBLE;
             case LASTING_DAMAGE, OUTAGE -> configuration.volumeBytes() == Configuration.LARGE_VOLUME;
-            case SET_EXPIRY, RELATIVE_EXPIRY, CACHE, CLOCK_JUMP -> configuration.expiringPercent() > 0;
+            case SET_EXPIRY, RELATIVE_EXPIRY, KEEP_EXPIRY, CACHE, CLOCK_JUMP -> configuration.expiringPercent() > 0;
             case KEEP_SCANNING, COMMANDS -> configuration.expiringPercent() == 0;
+            case OPERATOR -> Operator.suits(configuration);
             case LOSE_CACHES, SHORT_PROCESS -> configuration.savesImage();
             case INTERVAL -> configuration.stallRate() == 0;
             case MANY_CHECKPOINTS -> configuration.keys() <= 40 && configuration.valueLength() <= 600;

@@ -52,7 +52,7 @@ class OperationCoverageTest {
     /** The reason for each group of exempt operations, which are named by the type that declares them. */
     private static final Map<String, String> EXEMPT = Map.of(
             "takes a path; the simulation calls the same code with a simulated directory",
-            "Stave.open Stave.openTemporary Stave.checkpoint Stave.checkpointAsync Stave.restore",
+            "Stave.openTemporary Stave.checkpointAsync Stave.restore",
             "only encodes keys or values for an operation that the simulation calls",
             "Stave.space Stave.typed Stave.increment ReadView.space ReadView.spaces KeySpaceReader.typed Batch.drop"
                     + " Transaction.on Transaction.increment",
@@ -62,7 +62,7 @@ class OperationCoverageTest {
             "Batch.store Batch.count Batch.conditions Batch.bytes Batch.isEmpty Batch.clear Changes.storeId"
                     + " BlobReader.inBlob BlobReader.write BlobReader.truncate",
             "adapts an operation that the simulation calls to an interface of the JDK",
-            "BlobReader.stream BlobReader.transferTo BlobWriter.stream Range.Cursor.iterator"
+            "BlobReader.stream BlobReader.transferTo Range.Cursor.iterator"
                     + " Snapshot.Cursor.iterator Snapshot.Cursor.stream",
             "needs lasting damage in an open store, which DamageTest has",
             "Range.Cursor.skipDamage Snapshot.Cursor.skipDamage");

@@ -137,7 +137,9 @@ final class Promises {
         boolean dropsWait = views().anyMatch(version -> run.history.hasDroppedKeysOf(oldestView, version));
         long overhead = (long) SEGMENT_OVERHEAD * (before.segments().size() + 1);
         boolean failing = run.host.disk().failures() > errors || run.host.needsRestart();
-        run.ledger.makeUnless(failing ? "a fault during the merge" : null, Check.MERGE_GARBAGE, () -> {
+        boolean cannotMend = after.damage().segments() > 0 && run.host.faults.shortage() != null;
+        String obstacle = failing ? "a fault during the merge" : cannotMend ? "no room to mend damage" : null;
+        run.ledger.makeUnless(obstacle, Check.MERGE_GARBAGE, () -> {
             assertTrue(dropsWait || after.unfinishedDrops() == 0, "a merge has left a drop unfinished");
             long delayed = dropsWait ? 5 * longestSegment(after) + after.space().liveBytes() / 4 : 0;
             // Values may have expired since. The copy of one that a sweep has found meanwhile counts only as dead.
@@ -210,7 +212,7 @@ final class Promises {
         return run.configuration.content() == Configuration.Content.COMPRESSIBLE ? "compression" : hindrance();
     }
 
-    private long longestSegment(Stats stats) {
+    long longestSegment(Stats stats) {
         return stats.segments().stream()
                 .mapToLong(SegmentStats::length)
                 .reduce(run.host.options().segmentLength(), Math::max);

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.Entry;
 import io.stave.WriteOptions;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +53,38 @@ final class RelativeExpiry {
                     run.ledger.make(Check.EXPIRY, () -> check(expiry, before, timeToLive, from));
                     return new Effect.Put(key, written.bytes(), expiry);
                 }));
+    }
+
+    /** The expiry to keep is that of a write earlier in the batch, or of one that is still pending. */
+    void putAfterOtherWrites() {
+        int key = run.workload.presentKey(dice);
+        Value stored = run.history.current()[key];
+        long far = run.millis() + Duration.ofDays(1).toMillis();
+        if (run.configuration.expiringPercent() == 0
+                || (stored != null && (stored.lapsed || stored.isExpiredAt(run.millis() + MIN_MILLIS)))) {
+            return;
+        }
+        List<Effect> before = new ArrayList<>();
+        for (int i = dice.below(4); i > 0; i--) {
+            int other = dice.oneIn(3) ? run.anyKey(dice) : key;
+            before.add(
+                    switch (dice.below(run.includes(Operation.DROP) ? 5 : 4)) {
+                        case 0 -> new Effect.Delete(other);
+                        case 1 -> run.workload.put(other, new byte[1], Value.NO_EXPIRY);
+                        case 4 -> new Effect.Drop(run.keys.around(other, dice));
+                        default -> run.workload.put(other, new byte[2], far + i);
+                    });
+        }
+        Value kept = Effect.applyAll(before, run.history.current(), 0, 0)[key];
+        Effect.Put put = run.workload.put(key, new byte[3], kept == null ? Value.NO_EXPIRY : kept.expiry);
+        // If the pending batch failed, the put would keep another expiry.
+        boolean pending = !before.isEmpty() && dice.oneIn(2) && run.host.faults.hindrance() == null;
+        if (pending) {
+            run.host.heal();
+        }
+        Writes.make(run, dice, writes -> writes.putKeepingExpiry(before, put, pending));
+        run.host.restartIfNeeded(dice);
+        run.check(store -> run.reads.get(store, key));
     }
 
     private void check(long expiry, @Nullable Value before, long timeToLive, long from) {

@@ -6,7 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.engine.format.hint.HintFile;
+import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.repair.Damage;
 import io.stave.engine.repair.RepairPlan;
@@ -81,10 +83,83 @@ final class RepairReport {
         warnsOfNothingElse(plan, injury);
     }
 
+    /** Compares the plan with the files, which {@code damaged} has as they were before the repair. */
+    void locatesInjury(RepairPlan plan, Injury injury, SimulatedDirectory damaged) {
+        run.ledger.make(Check.REPAIR_REPORT, () -> {
+            for (Damage damage : plan.damages()) {
+                if (injury.touches(damage.file()) && !injury.hasStaleManifest()) {
+                    compareWithOriginal(damage, injury);
+                }
+            }
+            assertTrue(run.hasReached(Milestone.DROP_ATTEMPTED) || plan.drops().isEmpty());
+            for (ListedSegment segment : plan.hints()) {
+                String hint = HintFile.name(segment.id());
+                assertTrue(Disks.list(damaged, hint).isEmpty() || run.repairs.hasDamagedCache(hint), hint);
+            }
+            if (!injury.cache().isEmpty() && !plan.changesSegments() && !injury.hasStaleManifest()) {
+                boolean listed = plan.tables().contains(injury.cache())
+                        || plan.hints().stream()
+                                .anyMatch(segment -> HintFile.name(segment.id()).equals(injury.cache()));
+                assertTrue(listed, () -> injury.cache() + " is not mended");
+            }
+            boolean needed = plan.changesSegments()
+                    || plan.losses().keys() > 0
+                    || !plan.hints().isEmpty();
+            assertFalse(needed && plan.isEmpty(), "a plan with work is empty");
+            if (plan.rebuild() != null) {
+                checkWarnings(plan, injury, damaged);
+            }
+        });
+    }
+
+    private void compareWithOriginal(Damage damage, Injury injury) {
+        SimulatedDirectory intact = new SimulatedDirectory();
+        intact.damage(damage.file(), injury.originals.get(damage.file()));
+        List<SegmentRecord> records = SegmentRecord.list(run.keys, intact, damage.file());
+        for (Damage.LostRecord lost : damage.records() == null ? List.<Damage.LostRecord>of() : damage.records()) {
+            assertTrue(
+                    records.stream()
+                            .anyMatch(record -> record.offset() == lost.offset()
+                                    && record.sequence() == lost.version()
+                                    && record.first() == run.keys.indexOf(lost.key())
+                                    && (lost.tombstone()
+                                            || (record.kind().isPut() && record.length() == lost.length()))),
+                    () -> lost + " is not in " + damage.file());
+        }
+        Integer offset = injury.offsets.get(damage.file());
+        for (Damage.Range range : damage.lost()) {
+            assertTrue(range.from() < range.to() && (offset == null || range.to() >= offset), damage::toString);
+        }
+        long whole = records.stream()
+                .filter(record -> record.kind().scope() != RecordKind.Scope.SEGMENT)
+                .count();
+        assertTrue(damage.kept() >= 0 && damage.kept() <= whole, damage::toString);
+    }
+
+    /** Each warning is given if its cause is there, and only then. */
+    private void checkWarnings(RepairPlan plan, Injury injury, SimulatedDirectory damaged) {
+        String warnings = plan.rebuild().warnings().toString();
+        boolean cut = plan.damages().stream().anyMatch(damage -> damage.cut() != null);
+        assertEquals(cut, warnings.contains("torn tail"), warnings);
+        assertEquals(!plan.mayHaveHeldDrops().isEmpty(), warnings.contains("may have held a drop"), warnings);
+        assertEquals(!plan.rebuild().unreadable().isEmpty(), warnings.contains("no record of"), warnings);
+        assertEquals(
+                !Disks.list(damaged, "CHECKPOINT").isEmpty(), warnings.contains("marked as a checkpoint"), warnings);
+        if (!run.repairs.hasDamagedCache("MERGED") && !injury.hasStaleManifest()) {
+            assertEquals(Disks.list(damaged, "MERGED").isEmpty(), warnings.contains("no MERGED file"), warnings);
+        }
+        assertTrue(plan.rebuild().missingSegments() == 0 || warnings.contains("segments are missing"), warnings);
+    }
+
     void warnsOfNothingElse(RepairPlan plan, Injury injury) {
         run.ledger.makeUnless(
                 plan.rebuild() == null ? null : whySequencesHaveGaps(injury), Check.REPAIR_WARNINGS, () -> {
-                    if (!injury.mayHaveLostDrop()) {
+                    if (!injury.mayHaveLostDrop()
+                            || !(run.hasReached(Milestone.DROP_ATTEMPTED)
+                                    || injury.hasLostManifest()
+                                    || injury.hasStaleManifest()
+                                    || injury.hasLostSegment()
+                                    || injury.hasLostHeader())) {
                         assertEquals(List.of(), plan.mayHaveHeldDrops());
                     }
                     if (plan.rebuild() != null && injury.isEmpty()) {
@@ -126,6 +201,7 @@ final class RepairReport {
             assertFalse(second.changesSegments(), second::toString);
             assertEquals(List.of(), second.hints());
             assertEquals(List.of(), second.tables());
+            assertEquals(second.losses().blobs().isEmpty(), second.isEmpty());
             second.manifest().segments().stream()
                     .filter(segment -> segment.isSealed())
                     .map(segment -> HintFile.name(segment.id()))

@@ -9,13 +9,16 @@ import io.stave.Entry;
 import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.ReadOnlyStave;
+import io.stave.SegmentStats;
 import io.stave.Stave;
 import io.stave.StoreFailedException;
 import io.stave.StoreIOException;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
 import io.stave.engine.format.hint.BadHintException;
+import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.hint.OldHints;
+import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
@@ -65,6 +68,7 @@ final class Repairs {
         run.host.close(dice);
         SimulatedDirectory disk = run.host.disk();
         run.reader.close();
+        run.reports.image(run.host.copy(), Set.of());
         lostCaches = true;
         List<String> present = CACHES.stream()
                 .filter(kind -> !Disks.list(disk, kind).isEmpty())
@@ -101,6 +105,49 @@ final class Repairs {
             dice.of(Operation.READ_ALL, Operation.MERGE, Operation.MERGE_SOME, Operation.DROP)
                     .run(run, dice);
         }
+    }
+
+    /** An operator deletes the segment that is being written. The store must have restored it a few seconds later. */
+    void deleteActiveSegment(Dice dice) {
+        run.promises.endFaultsAndViews(dice);
+        if (run.host.faults.hindrance() != null || run.configuration.windows()) {
+            return;
+        }
+        run.reader.close();
+        Operation.PUT.run(run, dice);
+        for (SegmentStats segment : run.store().stats().segments()) {
+            if (segment.state() == SegmentStats.State.ACTIVE && segment.maxVersion() >= run.history.lastVersion()) {
+                run.log("delete " + segment.fileName());
+                Disks.delete(run.host.disk(), segment.fileName());
+                run.reach(Milestone.ACTIVE_SEGMENT_DELETED);
+            }
+        }
+        if (dice.oneIn(2)) {
+            run.idle(Duration.ofSeconds(5));
+            run.host.kill();
+        }
+        run.host.restartWithoutFaults(dice);
+        Operation.READ_ALL.run(run, dice);
+    }
+
+    /** Returns the name of the file, or nothing if there is no intact one that the MANIFEST needs. */
+    String damageHintOrTable(SimulatedDirectory files, Dice dice) {
+        Stream<String> hints = Disks.list(files, ManifestFile.NAME).isEmpty()
+                ? Stream.empty()
+                : Disks.manifest(files).segments().stream()
+                        .filter(ListedSegment::isSealed)
+                        .flatMap(segment -> Disks.list(files, HintFile.name(segment.id())).stream());
+        List<String> names = (dice.oneIn(2) ? hints : Disks.list(files, ".table").stream())
+                .filter(name -> !hasDamagedCache(name))
+                .toList();
+        if (names.isEmpty()) {
+            return "";
+        }
+        String name = dice.among(names);
+        lostCaches = true;
+        damagedCaches.add(name);
+        flip(files, name, dice);
+        return name;
     }
 
     private void downgrade(SimulatedDirectory disk, String hint) {
@@ -167,7 +214,7 @@ final class Repairs {
         }
         run.host.close(dice);
         SimulatedDirectory damaged = run.host.copy();
-        StoreId before = storeId(damaged);
+        StoreId before = Disks.manifest(damaged).storeId();
         Injury injury = new Injury(run, damaged, dice);
         if (injury.isEmpty() && !injury.hasLostManifest() && dice.oneIn(2)) {
             injury.putBackManifest(earlierManifest);
@@ -198,6 +245,7 @@ final class Repairs {
         plans.add(plan);
         if (!mends) {
             report.namesInjury(plans.get(0), injury);
+            report.locatesInjury(plans.get(0), injury, original);
         }
         if (dice.oneIn(2)) {
             report.isComplete(original, files, quarantine.afterCrash(CrashState.syncedOnly()));
@@ -205,6 +253,8 @@ final class Repairs {
         Value[] state = finish(files, plans, injury);
         if (mends) {
             run.generations.checkMended(state, injury);
+        } else if (plans.size() == 1 && dice.oneIn(4) && run.mayUseRealFiles()) {
+            Operator.repeatRepair(run, original, plan, state, dice);
         }
         for (Damage damage : plan.losses().keys() > 0 && plans.size() == 1 ? plan.damages() : List.<Damage>of()) {
             if (injury.touches(damage.file())
@@ -219,7 +269,7 @@ final class Repairs {
         boolean rolledBack = injury.hasStaleManifest()
                 && plans.get(0).rebuild() == null
                 && !plans.get(0).damages().isEmpty();
-        if (rolledBack || !before.equals(storeId(files))) {
+        if (rolledBack || !before.equals(Disks.manifest(files).storeId())) {
             run.backups.chooseNewDirectory();
         } else {
             run.backups.repaired(state);
@@ -299,14 +349,6 @@ final class Repairs {
                     assertTrue(Faults.isMissingBlob(e), e::toString);
                 }
             }
-        }
-    }
-
-    private static StoreId storeId(SimulatedDirectory files) {
-        try {
-            return ManifestFile.read(files).storeId();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
         }
     }
 

@@ -14,11 +14,16 @@ import io.stave.SegmentStats;
 import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.StoredRecord;
+import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.repair.ImageInspection;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
@@ -183,6 +188,55 @@ final class Reports {
 
     // ---- merges, checkpoints and opens
 
+    /** For a store, or a copy of it, whose files are complete. */
+    void hasOldestFormat(SimulatedDirectory files) {
+        if (!run.hasReached(Milestone.DROP_ATTEMPTED)) {
+            run.ledger.make(Check.FORMAT, () -> assertNull(Disks.manifest(files).drops(), "the format allows drops"));
+        }
+    }
+
+    /** A checkpoint has the hints and the keydir image that the store had before and after it. */
+    void hasCaches(SimulatedDirectory checkpoint, List<String> before, boolean linked) {
+        SimulatedDirectory store = run.host.disk();
+        List<String> after = Disks.list(run.host.copy(), "");
+        run.ledger.make(Check.CHECKPOINT_REPORT, () -> {
+            for (String name : before) {
+                boolean needed = name.endsWith(".table")
+                        || (name.endsWith(".hint")
+                                && !Disks.list(checkpoint, name.replace(".hint", ".seg"))
+                                        .isEmpty());
+                if (needed && after.contains(name) && !run.repairs.hasDamagedCache(name)) {
+                    assertEquals(List.of(name), Disks.list(checkpoint, name));
+                    assertTrue(!linked || run.hardware.isLink(checkpoint, name, store), () -> name + " is a copy");
+                }
+            }
+        });
+    }
+
+    /** {@code damaged} names the tables that were altered since a close. */
+    void image(SimulatedDirectory files, Set<String> damaged) {
+        run.ledger.make(Check.IMAGE_REPORT, () -> {
+            ImageInspection image;
+            try {
+                image = ImageInspection.of(run.host.access(files));
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+            List<String> tables = Disks.list(files, ".table");
+            assertTrue(image.unusable().keySet().containsAll(damaged), image::toString);
+            assertEquals(tables.size(), image.usable() + image.unusable().size(), image::toString);
+            assertEquals(
+                    tables.stream()
+                            .mapToLong(name -> Disks.read(files, name).length)
+                            .sum(),
+                    image.bytes());
+            long records = Disks.list(files, ".seg").stream()
+                    .mapToLong(name -> Disks.read(files, name).length / RecordFormat.HEADER_LENGTH)
+                    .sum();
+            assertTrue(image.recordsBehind() >= 0 && (run.repairs.hasLostCaches() || image.recordsBehind() <= records));
+        });
+    }
+
     void merged(MergeReport report, Stats before, Stats after) {
         String reason = run.host.options().mergePolicy().isAutomatic() ? "background merges" : null;
         run.ledger.makeUnless(reason == null ? run.host.faults.disturbance() : reason, Check.MERGE_REPORT, () -> {
@@ -196,6 +250,7 @@ final class Reports {
                 assertEquals(List.of(), among(after, report.inputs()), "inputs that stay");
                 assertEquals(outputs.stream().mapToLong(SegmentStats::length).sum(), report.bytesWritten());
                 SimulatedDirectory files = run.host.copy();
+                outputs.forEach(output -> checkLength(output, files, before));
                 List<RecordKind> kinds = outputs.stream()
                         .flatMap(output -> SegmentRecord.list(run.keys, files, output.fileName()).stream())
                         .map(SegmentRecord::kind)
@@ -204,6 +259,18 @@ final class Reports {
                 assertEquals(kinds.stream().filter(RecordKind.TOMBSTONE::equals).count(), report.tombstonesKept());
             }
         });
+    }
+
+    /** An output is no longer than a segment or an input, unless a single record or its dictionary is. */
+    private void checkLength(SegmentStats output, SimulatedDirectory files, Stats before) {
+        long records = SegmentRecord.list(run.keys, files, output.fileName()).stream()
+                .filter(record -> record.kind().scope() == RecordKind.Scope.KEY)
+                .count();
+        assertTrue(
+                records <= 1
+                        || Disks.header(files, output.fileName()).compressed()
+                        || output.length() <= run.promises.longestSegment(before),
+                () -> "too long: " + output);
     }
 
     private static List<SegmentStats> among(Stats stats, List<Long> ids) {

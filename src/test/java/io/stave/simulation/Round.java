@@ -123,6 +123,9 @@ final class Round {
         } finally {
             written = true;
             writes.forEach(write -> run.log(write.toString()));
+            run.reachIf(
+                    writes.stream().flatMap(write -> write.effects.stream()).anyMatch(Effect.Drop.class::isInstance),
+                    Milestone.DROP_ATTEMPTED);
         }
         observers.forEach(Simulation::join);
         for (Write write : writes) {

@@ -32,6 +32,8 @@ final class Simulation {
     /** A run takes no further step after this much work. A few long runs would otherwise take most of the time. */
     private static final long MAX_POINTS = 400_000;
 
+    private static final int MAX_REAL_COPIES = 4;
+
     final Configuration configuration;
     final VirtualScheduler scheduler;
     final Hardware hardware;
@@ -60,6 +62,7 @@ final class Simulation {
     private final List<String> log = new ArrayList<>();
     private final Set<Milestone> reached = EnumSet.noneOf(Milestone.class);
     private int calls;
+    private int realCopies;
 
     /**
      * How a run has ended.
@@ -165,6 +168,11 @@ final class Simulation {
     /** Whether this run includes an operation. Other operations then use its feature or its fault too. */
     boolean includes(Operation operation) {
         return scenario.operations().contains(operation);
+    }
+
+    /** Commands on real files are slow, so a run makes only a few. */
+    boolean mayUseRealFiles() {
+        return Operator.suits(configuration) && ++realCopies <= MAX_REAL_COPIES;
     }
 
     long millis() {

@@ -3,11 +3,20 @@ package io.stave.simulation;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.BlobUpload;
+import io.stave.Options;
 import io.stave.PendingUpload;
+import io.stave.Stave;
+import io.stave.engine.Engine;
+import io.stave.engine.format.blob.BlobNames;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.lock.Platform;
 import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +63,25 @@ final class Uploads {
             forget();
         } else if (dice.oneIn(2)) {
             close();
+            if (dice.oneIn(6) && run.host.faults.hindrance() == null) {
+                expire();
+            }
+        }
+    }
+
+    /** A copy of the store gives the upload up once its lifetime has passed, and frees its space. */
+    private void expire() {
+        SimulatedDirectory files = run.host.copy();
+        Options options = Configuration.plainOptions().uploadLifetime(Duration.ofHours(1));
+        try (Stave copy = Engine.open(
+                run.host.access(files),
+                options.clock(() -> Platform.now().plus(Duration.ofDays(400))),
+                run.host.settings())) {
+            run.ledger.make(Check.UPLOAD, () -> {
+                assertEquals(List.of(), copy.uploads());
+                assertThrows(IllegalArgumentException.class, () -> copy.resumeUpload(id));
+                assertEquals(List.of(), Disks.list(files, BlobNames.upload(id)));
+            });
         }
     }
 

@@ -18,6 +18,9 @@ import io.stave.TransactionHandle;
 import io.stave.WriteOptions;
 import io.stave.simulation.KeyUniverse.Span;
 import io.stave.simulation.Observation.Found;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.Arrays;
@@ -45,6 +48,7 @@ final class Writes {
             Writes::conditional,
             Writes::batch,
             Writes::update,
+            Writes::setExpiry,
             Writes::transaction,
             Writes::transaction,
             Writes::stream,
@@ -156,6 +160,44 @@ final class Writes {
             }
             write.effects.set(0, resolve.apply(put));
         });
+    }
+
+    /** The put follows the other effects in their batch, or while that is pending. It has the expected expiry. */
+    void putKeepingExpiry(List<Effect> before, Effect.Put put, boolean pending) {
+        WriteOptions keep = WriteOptions.defaults().keepExpiry(true);
+        Write first = new Write("apply", store.durability());
+        first.effects.addAll(before);
+        Batch batch = batchOf(first, Map.of());
+        if (!pending) {
+            first.effects.add(put);
+            round.call(first, () -> first.wrote(store.apply(batch.put(key(put), put.bytes(), keep))));
+            return;
+        }
+        round.begin(first);
+        CompletableFuture<BatchResult> future = store.applyAsync(batch);
+        Write second = new Write("put with " + keep, store.durability());
+        second.effects.add(put);
+        round.call(second, () -> {
+            if (dice.oneIn(2)) {
+                second.wrote(store.put(key(put), put.bytes(), keep));
+            } else {
+                second.wrote(store.apply(new Batch().put(key(put), put.bytes(), keep)));
+            }
+        });
+        round.complete(first, () -> first.wrote(Simulation.join(future)));
+    }
+
+    /** Returns the write, and through {@code threw} whether the call itself has refused it. */
+    Write applyAsync(List<Effect> effects, boolean[] threw) {
+        Write write = write("applyAsync", effects.toArray(Effect[]::new));
+        round.call(write, () -> {
+            threw[0] = true;
+            CompletableFuture<BatchResult> future =
+                    store.applyAsync(batchOf(write, Map.of()), options(write).overflow(Overflow.BLOCK));
+            threw[0] = false;
+            write.wrote(Simulation.join(future));
+        });
+        return write;
     }
 
     /** Many puts, or many deletes. */
@@ -393,7 +435,10 @@ final class Writes {
                     writer.expect(put.bytes().length);
                 }
                 for (int done = 0; done < put.bytes().length; ) {
-                    done += writer.write(ByteBuffer.wrap(put.bytes(), done, dice.upTo(put.bytes().length - done)));
+                    int length = dice.upTo(put.bytes().length - done);
+                    done += dice.oneIn(4)
+                            ? write(writer.stream(), put.bytes(), done, length)
+                            : writer.write(ByteBuffer.wrap(put.bytes(), done, length));
                 }
                 switch (dice.below(6)) {
                     case 0 -> writer.abort();
@@ -402,6 +447,16 @@ final class Writes {
                 }
             }
         });
+    }
+
+    private static int write(OutputStream out, byte[] bytes, int from, int length) {
+        try {
+            out.write(bytes[from]);
+            out.write(bytes, from + 1, length - 1);
+            return length;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     void commit(BlobUpload upload, Effect.Put put) {
