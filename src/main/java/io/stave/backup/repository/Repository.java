@@ -199,6 +199,7 @@ public final class Repository implements AutoCloseable {
                     Reason.ABSENT,
                     found.isEmpty()
                             ? "there is no backup '" + begin + "' in " + target
+                                    + "; give the beginning of a name that 'stave backup list' shows"
                             : "several backups begin with '" + begin + "': " + String.join(", ", found));
         }
         return found.get(0);

@@ -84,8 +84,9 @@ public final class Retention {
             return survey(repository, (id, each) -> {}).beforeRepairs().stream()
                     .filter(own::contains)
                     .reduce((some, next) -> some + ", " + next)
-                    .map(ids -> "a repair has lost records that earlier backups may still hold, so these are kept"
-                            + " until you run 'stave backup delete': " + ids);
+                    .map(ids ->
+                            "a repair has lost records or rebuilt the MANIFEST, and earlier backups may hold records that the store lacks. These are kept"
+                                    + " until you run 'stave backup delete': " + ids);
         } catch (BackupException e) {
             return Optional.empty(); // the backup itself is complete, and 'stave backup list' has the same information
         }

@@ -112,7 +112,8 @@ final class RepairPrinter {
                     + (usesQuarantine(found) ? "; the damaged files are in " + quarantine : ""));
             if (found.lostKeys() > 0) {
                 printer.line(
-                        "A backup may have older values of the lost keys. The last backup from before this repair is"
+                        "A backup may have values of the lost keys. A second repair cannot bring them back: restore the"
+                                + " backup into another directory, and copy them from there. The last backup from before this repair is"
                                 + " kept until you delete it; a checkpoint keeps it in a subdirectory 'before-repair-N'.");
             }
         } else if (usesQuarantine(found)) {
@@ -187,7 +188,7 @@ final class RepairPrinter {
                             + printer.style()
                                     .dim("  version " + key.version()
                                             + (key.tombstone()
-                                                    ? ", a tombstone: the deletion holds"
+                                                    ? ", a tombstone: the key stays deleted"
                                                     : ": lost, unless it was overwritten since")));
         }
         if (keys.size() > maxKeys) {

@@ -1,7 +1,7 @@
 package io.stave.server.replica;
 
-import io.stave.Stave;
 import io.stave.Range;
+import io.stave.Stave;
 import io.stave.server.service.ClearCommand;
 import io.stave.server.service.HandOff;
 import io.stave.server.service.Namespace;

@@ -85,8 +85,8 @@ public final class ReplicaChanges {
      *
      * @param changes the changes in version order
      * @param reached the version up to which there are no other changes
-     * @param whole the version by which the replacements of all omitted, superseded changes have appeared, and the deletes
-     *     of dropped keys
+     * @param whole the version by which the replacements of all omitted, superseded changes have appeared, and the
+     *     deletes of dropped keys
      * @param isKnown whether nothing is missing; if false, the other fields are meaningless
      * @param isMarkDue whether the reader should write a new {@link #mark}
      */

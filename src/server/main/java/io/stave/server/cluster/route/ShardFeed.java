@@ -1,10 +1,10 @@
 package io.stave.server.cluster.route;
 
-import io.stave.server.replica.Replica;
 import io.stave.ChangesLostException;
 import io.stave.server.cluster.group.FeatureVersions;
 import io.stave.server.cluster.group.NodeContext;
 import io.stave.server.cluster.route.ShardMap.Part;
+import io.stave.server.replica.Replica;
 import io.stave.server.replica.ReplicaChanges;
 import io.stave.server.replica.ReplicaChanges.Found;
 import io.stave.server.replica.ReplicaChanges.Wanted;
@@ -180,7 +180,8 @@ public final class ShardFeed implements Watchers.Source {
                 : publish(part, wanted -> ask(part, wanted, Consistency.QUORUM, deadline));
         return published
                 .handle((isKnown, failure) -> {
-                    if (failure != null && RemoteShard.toServiceException(failure).reason() == Reason.MOVED) {
+                    if (failure != null
+                            && RemoteShard.toServiceException(failure).reason() == Reason.MOVED) {
                         throw RemoteShard.toServiceException(failure);
                     }
                     if (failure != null || !isKnown) {
