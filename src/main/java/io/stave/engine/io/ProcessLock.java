@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.engine.lock.Interrupts;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
+import io.stave.engine.lock.Platform;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.AsynchronousFileChannel;
@@ -52,7 +53,7 @@ final class ProcessLock implements Closeable {
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     /** How long a confirmation is valid. One for each fsync would slow down a fast disk. */
-    static final long LEASE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long LEASE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final String key;
     private final PinnedDirectory directory;
@@ -60,7 +61,7 @@ final class ProcessLock implements Closeable {
 
     private final Mutex lock = new Mutex(LockRank.PROCESS);
 
-    private final long acquiredAt = System.nanoTime();
+    private final long acquiredAt = Platform.nanoTime();
 
     /** Whether this process has created the file, so that another may still hold a deleted one. */
     private volatile boolean isNewFile;
@@ -285,7 +286,7 @@ final class ProcessLock implements Closeable {
      * @throws LockLostException if it has
      */
     void confirm() throws IOException {
-        long now = System.nanoTime();
+        long now = Platform.nanoTime();
         if (now - confirmedAt < LEASE_NANOS) {
             return;
         }
@@ -304,7 +305,7 @@ final class ProcessLock implements Closeable {
 
     /** Waits until a process that holds a deleted lock file acknowledges no more writes. */
     void awaitEarlierLease() {
-        long left = acquiredAt + LEASE_NANOS - System.nanoTime();
+        long left = acquiredAt + LEASE_NANOS - Platform.nanoTime();
         if (isNewFile && left > 0) {
             Interrupts.sleepThrough(left);
         }
