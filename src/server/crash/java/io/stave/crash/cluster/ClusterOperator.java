@@ -29,6 +29,7 @@ final class ClusterOperator {
     private final TestCluster cluster;
     private volatile CompletableFuture<?> begun = CompletableFuture.completedFuture(null);
     private volatile String awaited = "";
+    private volatile boolean shrinking;
 
     ClusterOperator(TestCluster cluster) {
         this.cluster = cluster;
@@ -160,6 +161,7 @@ final class ClusterOperator {
 
     /** Starts removing the extra nodes. Does not wait, because they first hand over their shards. */
     void shrink() throws IOException {
+        shrinking = true;
         try (ClusterClient client = cluster.client(TestCluster.NO_NODE)) {
             for (int node : MORE) {
                 boolean unused = client.remove(cluster.name(node));
@@ -175,6 +177,12 @@ final class ClusterOperator {
         for (int node : MORE) {
             retire(node);
         }
+        shrinking = false;
+    }
+
+    /** Whether a node may have been removed already, after which it is never ready again. */
+    boolean isLeaving(int node) {
+        return shrinking && MORE.contains(node);
     }
 
     /** Removes a node from the cluster and waits for completion. */

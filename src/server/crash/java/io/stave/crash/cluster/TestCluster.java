@@ -581,7 +581,9 @@ final class TestCluster implements AutoCloseable {
     private void awaitWhole(BooleanSupplier more) throws InterruptedException {
         await(() -> {
             members.forEach(this::revive);
-            return operator.isIdle() && members.stream().allMatch(this::isReady) && more.getAsBoolean();
+            return operator.isIdle()
+                    && members.stream().allMatch(node -> operator.isLeaving(node) || isReady(node))
+                    && more.getAsBoolean();
         });
     }
 
