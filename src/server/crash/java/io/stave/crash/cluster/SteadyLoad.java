@@ -106,9 +106,9 @@ final class SteadyLoad implements AutoCloseable {
     }
 
     private final List<InetSocketAddress> nodes;
-    private final Map<Kind, Tally> tallies = new EnumMap<>(Kind.class);
     private final List<Thread> threads = new ArrayList<>();
     private final AtomicLong next = new AtomicLong();
+    private volatile Map<Kind, Tally> tallies = newTallies();
     private volatile double perNano = 1; // every request is overdue, so no client waits
     private volatile long start;
     private volatile boolean isHealed;
@@ -118,9 +118,14 @@ final class SteadyLoad implements AutoCloseable {
     /** Creates a load on these nodes. */
     SteadyLoad(List<InetSocketAddress> nodes) {
         this.nodes = nodes;
+    }
+
+    private static Map<Kind, Tally> newTallies() {
+        Map<Kind, Tally> tallies = new EnumMap<>(Kind.class);
         for (Kind kind : Kind.values()) {
             tallies.put(kind, new Tally());
         }
+        return tallies;
     }
 
     /** Measures the maximum throughput, then continues at the given fraction of it. */
@@ -136,9 +141,9 @@ final class SteadyLoad implements AutoCloseable {
             TimeUnit.MILLISECONDS.sleep(100);
         }
         double rate = maxThroughput(seconds) * part;
-        tallies.replaceAll((kind, tally) -> new Tally());
         start = System.nanoTime() - (long) (next.get() / rate * 1e9);
         perNano = rate / 1e9;
+        tallies = newTallies();
         faultStarted();
         heal();
         return rate;
@@ -175,6 +180,8 @@ final class SteadyLoad implements AutoCloseable {
         ServerConnection[] connection = new ServerConnection[1];
         int node = random.nextInt(nodes.size());
         while (!closed) {
+            // Read before the schedule, so that a request of the calibration is not counted as a minute late.
+            Map<Kind, Tally> current = tallies;
             long number = next.getAndIncrement();
             long due = start + (long) (number / perNano);
             if (isHealed && due - System.nanoTime() > 0) {
@@ -185,7 +192,7 @@ final class SteadyLoad implements AutoCloseable {
                 LockSupport.parkNanos(left);
             }
             Kind kind = number < KEYS ? Kind.WRITE : Kind.of(number);
-            Tally tally = tallies.get(kind);
+            Tally tally = current.get(kind);
             boolean isDone = false;
             for (int i = 0; i < TRIES && !isDone && !closed; i++) {
                 if (i > 0) {
