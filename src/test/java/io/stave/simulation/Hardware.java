@@ -80,8 +80,7 @@ final class Hardware {
     }
 
     boolean isLink(SimulatedDirectory directory, String name, SimulatedDirectory source) {
-        return links.getOrDefault(directory, Map.of()).get(name) == source
-                && !Disks.list(source, name).isEmpty();
+        return links.getOrDefault(directory, Map.of()).get(name) == source && source.has(name);
     }
 
     boolean isPageCached() {

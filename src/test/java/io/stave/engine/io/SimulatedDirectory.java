@@ -217,6 +217,11 @@ public final class SimulatedDirectory implements StoreDirectory {
         return refusals;
     }
 
+    /** Like {@link #exists}, but no fault strikes it. */
+    public synchronized boolean has(String name) {
+        return disk.find(name) != null;
+    }
+
     /** Returns a file's currently visible content. */
     public synchronized byte[] content(String name) throws IOException {
         return node(name).seen.toArray();
