@@ -13,6 +13,10 @@ enum Check {
     SERIAL_ORDER(80),
     /** A put gets the expiry that its time to live, or the key's previous expiry, implies. */
     EXPIRY(50),
+    /** Writes that wait for an fsync share it, are limited, and are seen by conditions but not by reads. */
+    PENDING_WRITES(99),
+    /** In a drill, exactly the blobs and uploads that are needed have files. */
+    BLOB_FILES(99),
     SNAPSHOT(80),
     CURSOR(99),
     /** A handle reads its start and its own writes, and conflicts only if it must. */
@@ -57,16 +61,22 @@ enum Check {
     INTERRUPTED_BACKUP(99),
     /** The checkpoint from before a lossy repair is preserved (I20). */
     PRESERVED_BACKUP(99),
+    /** In a drill, an update leaves exactly the files of one checkpoint, or is refused and changes none. */
+    CHECKPOINT_UPDATE(99),
     /** A damaged backup fails its verification, and is not restored. */
     DAMAGED_BACKUP(99),
     /** A backup in a repository holds one state with all earlier writes, and no later backup harms it. */
     GENERATION(99),
     /** While any backup holds a live record intact, a repair brings it back. */
     MENDED(95),
+    /** In a drill, an open cuts, deletes, keeps and reports exactly what it should. */
+    EXACT_RECOVERY(99),
     /** An open refuses damaged files and leaves them alone, or serves no wrong value. */
     DAMAGED_OPEN(80),
     /** A repair loses only what the damaged bytes held, and reports each difference that it can know. */
     REPAIR(50),
+    /** In a drill, it leaves exactly the state that the intact records, hints and backups imply. */
+    EXACT_REPAIR(99),
     /** It names the injury and nothing else, keeps the damaged files, and leaves nothing to repair. */
     REPAIR_REPORT(70),
     /** It warns of no missing segment or lost drop that the injury cannot explain. */
@@ -87,7 +97,11 @@ enum Check {
 
     /** A merge finishes drops, and leaves only the garbage that snapshots may delay. */
     MERGE_GARBAGE(60),
-    /** It frees about what its plan has said. */
+    /** Background merges keep the limits and the window of their policy, and copy nothing without a need. */
+    MERGE_POLICY(99),
+    /** Expired keys and their space are released without a call, and are not copied before. */
+    SWEEP(99),
+    /** A manual merge frees about what its plan has said. */
     MERGE_FORECAST(4),
     /** It leaves each segment in the encoding that the options ask for. So do background merges. */
     ENCODING(30),

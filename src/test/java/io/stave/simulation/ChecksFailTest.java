@@ -135,6 +135,15 @@ class ChecksFailTest {
                     case INTERRUPTED_BACKUP -> this::interruptAnUpdateWithWrongValues;
                     case PRESERVED_BACKUP -> this::loseAValueWithoutARepair;
                     case REPAIR -> this::repairWithWrongValues;
+                    case EXACT_REPAIR -> () -> withLie("getEntry", (store, in, truth) -> null, Operation.REPAIR_DRILL);
+                    case EXACT_RECOVERY ->
+                        () -> withLie("getEntry", (store, in, truth) -> null, Operation.RECOVERY_DRILL);
+                    case CHECKPOINT_UPDATE ->
+                        () -> withLie("delete", (store, in, truth) -> 1L, Operation.CHECKPOINT_DRILL);
+                    case MERGE_POLICY -> () -> withStatsOfTheMainStore("stats", Operation.POLICY_DRILL);
+                    case SWEEP -> () -> withStatsOfTheMainStore("peekStats", Operation.EXPIRY_DRILL);
+                    case PENDING_WRITES -> () -> withStatsOfTheMainStore("peekStats", Operation.WRITE_DRILL);
+                    case BLOB_FILES -> () -> withStatsOfTheMainStore("stats", Operation.BLOB_DRILL);
                     case LAST_COPY -> this::loseTheBackupsFiles;
                     case STRAY_FILE -> this::hideAStrayFile;
                     case FOREIGN_FILE ->
@@ -365,6 +374,11 @@ class ChecksFailTest {
 
     private void lie(String method, Lie lie) {
         run.lie = store -> lying(Stave.class, store, method, lie);
+    }
+
+    private void withStatsOfTheMainStore(String method, Operation drill) {
+        Stats stats = run.store().stats();
+        withLie(method, (store, in, truth) -> stats, drill);
     }
 
     private void withLie(String method, Lie lie, Operation... operations) {

@@ -1,8 +1,10 @@
 package io.stave.simulation;
 
+import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.WritableFile;
@@ -11,6 +13,8 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /** Access to simulated files from outside any process. No fault may be pending. */
 final class Disks {
@@ -33,6 +37,14 @@ final class Disks {
         }
     }
 
+    /** The content of all files but the locks, to show that a call has changed none. */
+    static Map<String, ByteBuffer> contents(SimulatedDirectory disk) {
+        Map<String, ByteBuffer> contents = new TreeMap<>();
+        list(disk, "").forEach(name -> contents.put(name, ByteBuffer.wrap(read(disk, name))));
+        contents.keySet().removeAll(List.of("LOCK", "OWNER"));
+        return contents;
+    }
+
     static SegmentHeader header(SimulatedDirectory disk, String segment) {
         try (ReadableFile file = disk.open(segment)) {
             return SegmentHeader.read(file);
@@ -47,6 +59,13 @@ final class Disks {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    static boolean isSealed(SimulatedDirectory disk, String segment) {
+        return manifest(disk)
+                .segment(SegmentNames.parse(segment).orElseThrow())
+                .filter(ListedSegment::isSealed)
+                .isPresent();
     }
 
     /** Returns the first offset of these bytes in a file, or -1. */

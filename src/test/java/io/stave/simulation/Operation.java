@@ -3,11 +3,13 @@ package io.stave.simulation;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Duration;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * What a step can do. Each run includes only some operations, since one that has all of them rarely gets deep: deletes
@@ -93,7 +95,29 @@ enum Operation {
     DELETE_ACTIVE(10, 1, (run, dice) -> run.repairs.deleteActiveSegment(dice)),
     FOREIGN_FILES(8, 1, (run, dice) -> new ForeignFiles(run, dice).copyIn()),
     SALVAGE(10, 2, (run, dice) -> run.generations.salvage(dice)),
-    REPAIR(25, 2, (run, dice) -> run.repairs.damageAndRepair(dice));
+    REPAIR(25, 2, (run, dice) -> run.repairs.damageAndRepair(dice)),
+
+    REPAIR_DRILL(8, RepairDrill::run),
+    INTERRUPTED_MERGE_DRILL(1, InterruptedMergeDrill::run),
+    RECOVERY_DRILL(3, RecoveryDrill::run),
+    CHECKPOINT_DRILL(3, CheckpointDrill::run),
+    MERGE_DRILL(2, MergeDrill::run),
+    POLICY_DRILL(4, PolicyDrill::run),
+    EXPIRY_DRILL(1, ExpiryDrill::run),
+    WRITE_DRILL(1, WriteDrill::run),
+    BLOB_DRILL(1, BlobDrill::run),
+    DAMAGE_DRILL(3, DamageDrill::run),
+    BACKUP_DRILL(1, BackupDrill::run);
+
+    /** Each of these is a run of its own. They are listed as often as their weight says. */
+    static final List<Operation> DRILLS = Stream.of(values())
+            .filter(Operation::isDrill)
+            .flatMap(drill -> Collections.nCopies(drill.weight, drill).stream())
+            .toList();
+
+    /** All others. */
+    static final List<Operation> STEPS =
+            Stream.of(values()).filter(operation -> !operation.isDrill()).toList();
 
     /** After these, a feature is in a state that lasts only briefly, or has just been rebuilt. */
     static final Set<Operation> EVENTS = EnumSet.of(DROP, MANY_DROPS, FORK, ROLL_BACK, CLOCK_JUMP, LOSE_CACHES, REPAIR);
@@ -115,6 +139,11 @@ enum Operation {
     final int weight;
     private final BiConsumer<Simulation, Dice> action;
 
+    /** A drill, which has a {@link SideStore}. */
+    Operation(int weight, BiConsumer<Simulation, Dice> drill) {
+        this(0, weight, drill);
+    }
+
     Operation(int percentOfRuns, int weight, Writes.Kind write) {
         this(percentOfRuns, weight, (run, dice) -> Writes.make(run, dice, write));
     }
@@ -125,12 +154,19 @@ enum Operation {
         this.action = action;
     }
 
+    boolean isDrill() {
+        return percentOfRuns == 0;
+    }
+
     void run(Simulation run, Dice dice) {
         action.accept(run, dice);
     }
 
     /** Whether it does anything, and can reach its rare paths, in a run with this configuration. */
     boolean suits(Configuration configuration) {
+        if (isDrill() && (configuration.volumeBytes() != Configuration.LARGE_VOLUME || configuration.windows())) {
+            return false;
+        }
         return switch (this) {
             case FILL_DISK, OVERSIZED_BATCH -> configuration.volumeBytes() != Configuration.LARGE_VOLUME;
             case CONVERT -> configuration.content() == Configuration.Content.COMPRESSIBLE;
@@ -139,7 +175,7 @@ enum Operation {
             case KEEP_SCANNING, COMMANDS -> configuration.expiringPercent() == 0;
             case OPERATOR -> Operator.suits(configuration);
             case LOSE_CACHES, SHORT_PROCESS -> configuration.savesImage();
-            case INTERVAL -> configuration.stallRate() == 0;
+            case INTERVAL, WRITE_DRILL -> configuration.stallRate() == 0;
             case MANY_CHECKPOINTS -> configuration.keys() <= 40 && configuration.valueLength() <= 600;
             case FOLLOW -> configuration.keepsChanges();
             default -> true;

@@ -15,9 +15,11 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** One process's access to a simulated disk. Each call takes time, and the process can die before any of them. */
@@ -30,6 +32,12 @@ final class ProcessDirectory implements StoreDirectory {
             super(file + ": the process was killed");
         }
     }
+
+    /** The files that cannot be opened for reading. Their mappings still work. */
+    final Set<String> unreadable = new HashSet<>();
+
+    /** Lets a drill count or delay the fsyncs of segments. */
+    Runnable beforeSegmentSync = () -> {};
 
     private final SimulatedDirectory disk;
     private final Hardware hardware;
@@ -135,6 +143,9 @@ final class ProcessDirectory implements StoreDirectory {
     @Override
     public ReadableFile open(String name) throws IOException {
         enter(Call.OPEN, name, 0);
+        if (unreadable.contains(name)) {
+            throw new IOException(name + ": Input/output error");
+        }
         return hold(new Input(disk.open(name)), name);
     }
 
@@ -257,6 +268,9 @@ final class ProcessDirectory implements StoreDirectory {
         @Override
         public void force() throws IOException {
             enter(Call.FORCE, name(), 0);
+            if (name().endsWith(".seg")) {
+                beforeSegmentSync.run();
+            }
             file.force();
         }
 

@@ -14,6 +14,9 @@ import java.util.stream.Stream;
  */
 record Scenario(long seed, Configuration configuration, Set<Operation> operations, List<Step> steps, boolean whole) {
 
+    /** The other runs are drills, which are much shorter. */
+    private static final int RUNS_PER_FULL_RUN = 4;
+
     private static final int FOCUSED_OPERATIONS = 4;
 
     /** Some operations need configurations that exclude each other. */
@@ -24,7 +27,25 @@ record Scenario(long seed, Configuration configuration, Set<Operation> operation
 
     static Scenario of(long seed) {
         Dice dice = new Dice(seed);
+        if (!new Dice(~seed).oneIn(RUNS_PER_FULL_RUN)) {
+            return drill(seed, dice);
+        }
         return dice.oneIn(2) ? swarm(seed, dice) : mixed(seed, dice);
+    }
+
+    private static Scenario drill(long seed, Dice dice) {
+        Operation drill = dice.among(Operation.DRILLS);
+        Set<Operation> operations = EnumSet.of(drill);
+        return new Scenario(
+                seed, suitable(operations, dice), operations, List.of(new Step(0, drill, dice.seed())), true);
+    }
+
+    private static Configuration suitable(Set<Operation> operations, Dice dice) {
+        return Stream.generate(() -> Configuration.draw(dice.split()))
+                .limit(MAX_DRAWS)
+                .filter(drawn -> operations.stream().allMatch(operation -> operation.suits(drawn)))
+                .findFirst()
+                .orElseGet(() -> Configuration.draw(dice.split()));
     }
 
     /**
@@ -34,13 +55,9 @@ record Scenario(long seed, Configuration configuration, Set<Operation> operation
     private static Scenario swarm(long seed, Dice dice) {
         Set<Operation> operations = EnumSet.of(dice.among(Operation.SOURCES));
         for (int kinds = 3 + dice.below(3); operations.size() < kinds; ) {
-            operations.add(dice.of(Operation.values()));
+            operations.add(dice.among(Operation.STEPS));
         }
-        Configuration configuration = Stream.generate(() -> Configuration.draw(dice.split()))
-                .limit(MAX_DRAWS)
-                .filter(drawn -> operations.stream().allMatch(operation -> operation.suits(drawn)))
-                .findFirst()
-                .orElseGet(() -> Configuration.draw(dice.split()));
+        Configuration configuration = suitable(operations, dice);
         List<Operation> weighted = new ArrayList<>();
         operations.forEach(operation ->
                 weighted.addAll(Collections.nCopies(Math.min(4, operation.weight) * dice.of(1, 3), operation)));
@@ -56,7 +73,7 @@ record Scenario(long seed, Configuration configuration, Set<Operation> operation
         Set<Operation> operations = EnumSet.noneOf(Operation.class);
         List<Operation> weighted = new ArrayList<>();
         Dice choices = dice.split();
-        for (Operation operation : Operation.values()) {
+        for (Operation operation : Operation.STEPS) {
             if (choices.below(100) < operation.percentOfRuns) {
                 operations.add(operation);
                 weighted.addAll(Collections.nCopies(operation.weight * choices.of(1, 1, 1, 4), operation));
@@ -65,7 +82,7 @@ record Scenario(long seed, Configuration configuration, Set<Operation> operation
         // Most faults are where two features meet, so in half of the runs a few operations are far more frequent.
         int focusWeight = weighted.size() / FOCUSED_OPERATIONS;
         for (int i = choices.of(0, FOCUSED_OPERATIONS); i > 0; i--) {
-            Operation operation = choices.of(Operation.values());
+            Operation operation = choices.among(Operation.STEPS);
             operations.add(operation);
             weighted.addAll(Collections.nCopies(Math.min(focusWeight, 16 * operation.weight), operation));
         }

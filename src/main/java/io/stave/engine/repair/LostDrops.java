@@ -79,7 +79,7 @@ final class LostDrops {
             }
         }
         missing.stream().filter(gone -> search.mayHaveNeededDrop(gone.id)).forEach(gone -> suspects.add(gone.name));
-        return List.copyOf(suspects);
+        return suspects.stream().distinct().toList();
     }
 
     /** From its first drop on, a store writes its whole log in the format that allows them. */

@@ -85,6 +85,9 @@ final class RebuildInspection {
 
     private long lastDropSequence;
 
+    /** The highest that a hint names as lost. No segment is missing if the next one continues from there. */
+    private long lastLostSequence;
+
     /** By sequence. A newer segment has the copy that an interrupted repair has made. */
     private final Map<Long, Drop> drops = new TreeMap<>();
 
@@ -266,7 +269,7 @@ final class RebuildInspection {
     /** Lists a segment as it is, plans to rewrite it, or sets it aside. {@code part} is null outside the tail. */
     private void inspect(FoundSegment segment, @Nullable LogPart part) throws IOException {
         if (!directory.exists(segment.name())) {
-            damages.add(missing(segment));
+            add(missing(segment));
             return;
         }
         Scanned scanned = scan(segment, part);
@@ -274,7 +277,7 @@ final class RebuildInspection {
             ReplacedSegments.checkAgainstHint(directory, segment.sealed());
         }
         Salvage salvage = new Salvage(directory, NO_CEILING, scanned.entry, scanned.end);
-        long lastSequence = Math.max(seen.max(), lastDropSequence);
+        long lastSequence = Math.max(seen.max(), Math.max(lastDropSequence, lastLostSequence));
         SequenceSet duplicates = new SequenceSet();
         Provenance provenance = merged == null ? null : segment.provenance(merged);
         long lastListed = merged == null ? 0 : merged.lastSealedSequence();
@@ -310,8 +313,15 @@ final class RebuildInspection {
             intact.add(scanned.entry);
         } else {
             String reason = Objects.requireNonNullElse(scanned.damage, "it repeats records of older segments");
-            damages.add(RepairInspection.salvage(directory, NO_CEILING, scanned.entry, scanned.end, reason)
+            add(RepairInspection.salvage(directory, NO_CEILING, scanned.entry, scanned.end, reason)
                     .without(duplicates));
+        }
+    }
+
+    private void add(Damage damage) {
+        damages.add(damage);
+        for (Damage.LostRecord lost : Objects.requireNonNullElse(damage.records(), List.<Damage.LostRecord>of())) {
+            lastLostSequence = Math.max(lastLostSequence, lost.version());
         }
     }
 

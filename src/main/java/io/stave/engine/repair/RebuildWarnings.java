@@ -89,7 +89,8 @@ final class RebuildWarnings {
                 .forEach(id -> missing.put(id, new LostDrops.Missing(id, SegmentNames.segment(id))));
         for (ListedSegment listed : merged == null ? List.<ListedSegment>of() : merged.segments()) {
             String name = SegmentNames.segment(listed.id());
-            if ((listed.isSealed() || listed.length() > SegmentHeader.LENGTH) && !directory.exists(name)) {
+            boolean gone = !directory.exists(name) || files.destroyed().contains(listed.id());
+            if ((listed.isSealed() || listed.length() > SegmentHeader.LENGTH) && gone) {
                 missing.put(listed.id(), new LostDrops.Missing(listed.id(), name));
             }
         }

@@ -267,7 +267,7 @@ public final class Repair {
         HintRebuild.writeMissing(directory);
     }
 
-    private Set<String> filesToKeep(Set<String> leaving) {
+    private Set<String> filesToKeep(Set<String> leaving) throws IOException {
         Set<String> names = new TreeSet<>(leaving);
         plan.ownDamages()
                 .forEach(damage -> names.add(HintFile.name(damage.segment().id())));
@@ -275,6 +275,8 @@ public final class Repair {
 
         if (plan.rebuild() != null) {
             names.add(ManifestFile.NAME);
+            // Nothing else names the keys of their segments.
+            SegmentDiscovery.of(directory).hintedOnly().forEach(id -> names.add(HintFile.name(id)));
         }
         return names;
     }

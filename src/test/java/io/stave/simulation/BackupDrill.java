@@ -1,0 +1,90 @@
+package io.stave.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Snapshot;
+import io.stave.Stave;
+import io.stave.backup.repository.BackupVerifier;
+import io.stave.backup.repository.DirectoryTarget;
+import io.stave.backup.repository.Repository;
+import io.stave.backup.repository.StoreBackup;
+import io.stave.backup.repository.StoreRestore;
+import io.stave.engine.backup.RunningStore;
+import io.stave.engine.format.segment.RecordKind;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.simulation.DamagedFiles.Stored;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+
+/** Backs a store up from another process, which has only its files to tell which records and blobs it needs. */
+final class BackupDrill {
+
+    private static final int KEYS = 16;
+
+    private BackupDrill() {}
+
+    static void run(Simulation run, Dice dice) {
+        try (SideStore side = new SideStore(run, dice, KEYS)) {
+            side.blobs = true;
+            side.drops = dice.oneIn(3);
+            side.open();
+            SimulatedTree backups = new SimulatedTree();
+            for (int i = 0; i < 3; i++) {
+                side.work(10 + dice.below(30));
+                if (dice.oneIn(3)) {
+                    side.store().merge();
+                }
+                // It keeps the files of replaced blobs, and a slow seal keeps several segments in the log.
+                try (Snapshot unused = side.store().snapshot()) {
+                    side.process().beforeSegmentSync = () -> run.scheduler.sleep(dice.upTo(1_000_000_000));
+                    side.blobs = false;
+                    side.work(dice.upTo(50));
+                    side.blobs = true;
+                    SimulatedDirectory files = side.copy();
+                    side.process().beforeSegmentSync = () -> {};
+                    run.ledger.make(Check.GENERATION, () -> backUp(run, dice, side, files, backups));
+                }
+            }
+        }
+    }
+
+    private static void backUp(
+            Simulation run, Dice dice, SideStore side, SimulatedDirectory files, SimulatedTree backups) {
+        List<String> blobs = side.liveBlobs(files);
+        List<Stored> dead = side.records(files).stream()
+                .filter(record -> record.kind().scope() == RecordKind.Scope.KEY && !side.isLive(record))
+                .filter(record -> !side.drops && files.has(DamagedFiles.hint(record.file())))
+                .filter(record -> Disks.isSealed(files, record.file()))
+                .toList();
+        if (!dead.isEmpty() && dice.oneIn(3)) {
+            Stored victim = dice.among(dead);
+            run.log("damage the dead " + victim);
+            files.flip(victim.file(), victim.end() - 1);
+        } else if (dice.oneIn(3)) {
+            Disks.list(files, ".hint").forEach(hint -> Disks.delete(files, hint));
+        }
+        run.log("back up the drill's store");
+        ProcessDirectory process = run.host.access(files);
+        SimulatedDirectory restored = new SimulatedDirectory();
+        try (Repository repository = Repository.open(new DirectoryTarget(backups.access(process)), "backups", true)) {
+            String id = StoreBackup.create(
+                            repository, RunningStore.of(process), Duration.ZERO, (done, total) -> {}, run::log)
+                    .id();
+            assertEquals(Map.of(), BackupVerifier.run(repository, List.of(id), (done, total) -> {}));
+            StoreRestore.run(repository, repository.read(id), run.host.access(restored), (done, total) -> {});
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        assertEquals(List.of(), process.held());
+        assertTrue(side.drops || blobs.equals(Disks.list(restored, ".blob")), "the backup has a dead blob");
+        try (Stave store = side.open(restored)) {
+            side.assertHolds(store, side.versions);
+            store.merge();
+            assertEquals(List.of(), store.health().problems());
+        }
+    }
+}

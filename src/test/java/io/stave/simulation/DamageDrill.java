@@ -1,0 +1,169 @@
+package io.stave.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.CorruptionException;
+import io.stave.MergePolicy;
+import io.stave.SegmentStats;
+import io.stave.StoreHealth;
+import io.stave.StoreListener;
+import io.stave.engine.common.ScrubSettings;
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.SegmentNames;
+import io.stave.simulation.DamagedFiles.Stored;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Flips one byte of an open store. It must never return that byte, and must report it once, until it is gone. */
+final class DamageDrill implements StoreListener {
+
+    private static final int KEYS = 24;
+    private static final Duration PERIOD = Duration.ofSeconds(10);
+
+    private final Simulation run;
+    private final Dice dice;
+    private final SideStore side;
+    private final List<CorruptionException> heard = new ArrayList<>();
+
+    private DamageDrill(Simulation run, Dice dice, SideStore side) {
+        this.run = run;
+        this.dice = dice;
+        this.side = side;
+    }
+
+    static void run(Simulation run, Dice dice) {
+        try (SideStore side = new SideStore(run, dice, KEYS)) {
+            DamageDrill drill = new DamageDrill(run, dice, side);
+            side.blobs = dice.oneIn(2);
+            side.options = side.options.listener(drill);
+            side.open();
+            side.work(30 + dice.below(40));
+            side.put(side.anyKey(), 100);
+            side.checkpoint(); // seals the log
+            run.idle(Duration.ofSeconds(2));
+            dice.<Runnable>of(drill::read, drill::scrub).run();
+        }
+    }
+
+    @Override
+    public void corrupted(CorruptionException damage) {
+        heard.add(damage);
+    }
+
+    private List<Stored> keyRecords(boolean live) {
+        return side.records(side.files).stream()
+                .filter(record -> record.sequence() > 0 && side.isLive(record) == live)
+                .toList();
+    }
+
+    private int anyByte(Stored record) {
+        return record.record().offset()
+                + dice.below(dice.of(RecordFormat.HEADER_LENGTH, record.record().length()));
+    }
+
+    /** Each way to read a record checks it. */
+    private void read() {
+        Reads reads = new Reads(side.keys);
+        for (int i = 0; i < 10; i++) {
+            Stored victim = dice.among(keyRecords(true));
+            int key = victim.record().first();
+            int offset = anyByte(victim);
+            run.log("flip byte " + offset + " of " + victim);
+            side.files.flip(victim.file(), offset);
+            run.ledger.make(Check.DAMAGE_REPORTED, () -> {
+                CorruptionException e = assertThrows(
+                        CorruptionException.class, () -> side.store().get(side.keys.key(key)));
+                assertEquals(List.of(victim.file(), (long) victim.record().offset()), List.of(e.file(), e.offset()));
+                for (int attempt = 0; attempt < 6; attempt++) {
+                    try {
+                        reads.any("a damaged key", side.store(), key, dice).check(side.window());
+                    } catch (CorruptionException again) {
+                        assertEquals(victim.file(), again.file());
+                    }
+                }
+                assertEquals(List.of(SegmentNames.parse(victim.file()).orElseThrow()), damagedIds(victim.file()));
+            });
+            side.files.flip(victim.file(), offset);
+        }
+        side.reopen();
+        run.idle(Duration.ofSeconds(3));
+        run.ledger.make(
+                Check.DAMAGE_REPORTED,
+                () -> assertEquals(List.of(), side.store().health().problems()));
+        side.check();
+    }
+
+    private List<Long> damagedIds(String file) {
+        return side.store().stats().segments().stream()
+                .filter(segment -> segment.damaged() && segment.fileName().equals(file))
+                .map(SegmentStats::id)
+                .toList();
+    }
+
+    /** It finds damage within two periods, also in processes that are shorter than one. */
+    private void scrub() {
+        boolean live = keyRecords(false).isEmpty() || dice.oneIn(2);
+        boolean merges = dice.oneIn(2);
+        Stored victim = dice.among(keyRecords(live));
+        List<String> blobs = side.liveBlobs(side.files);
+        boolean inBlob = live && !blobs.isEmpty() && dice.oneIn(2);
+        String file = inBlob ? dice.among(blobs) : victim.file();
+        side.options = side.options
+                .scrubPeriod(PERIOD)
+                .mergePolicy(
+                        merges
+                                ? MergePolicy.automatic()
+                                        .deadRatio(0.9, 0.95)
+                                        .segmentDeadRatio(1)
+                                        .smallSegments(1000)
+                                : MergePolicy.manual());
+        side.settings = side.settings.withScrub(new ScrubSettings(0, dice.of(256, 1 << 10, 64 << 10)));
+        side.reopen();
+        run.idle(Duration.ofMillis(dice.upTo(15_000)));
+        int offset = inBlob ? dice.below(Disks.read(side.files, file).length) : anyByte(victim);
+        run.log("flip byte " + offset + " of " + file + ", which is " + (live ? "live" : "dead"));
+        run.ledger.make(Check.SCRUB, () -> assertEquals(List.of(), heard));
+        side.files.flip(file, offset);
+        boolean restarts = dice.oneIn(3);
+        for (int i = 0; i < 10; i++) {
+            run.idle(PERIOD.dividedBy(3));
+            if (restarts) {
+                side.reopen();
+            }
+        }
+        run.idle(Duration.ofSeconds(2));
+        run.ledger.make(Check.SCRUB, () -> {
+            assertEquals(
+                    Set.of(file), heard.stream().map(CorruptionException::file).collect(Collectors.toSet()));
+            assertTrue(
+                    restarts
+                            || heard.stream()
+                                            .map(CorruptionException::offset)
+                                            .distinct()
+                                            .count()
+                                    == heard.size(),
+                    "reported twice");
+            boolean mended = merges && !live;
+            StoreHealth health = side.store().health();
+            assertEquals(!mended, health.problems().toString().contains(file), health::describe);
+            assertEquals(!mended, side.files.has(file));
+            assertTrue(health.scrubAge().compareTo(PERIOD.multipliedBy(2)) < 0, health::describe);
+        });
+        side.putAll(50);
+        run.ledger.make(Check.DEAD_DAMAGE, () -> {
+            if (!merges && !inBlob) {
+                side.store().merge();
+            }
+            run.idle(Duration.ofSeconds(10));
+            assertEquals(List.of(), side.store().health().problems());
+            assertFalse(side.files.has(file));
+        });
+        side.check();
+    }
+}

@@ -1,0 +1,217 @@
+package io.stave.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Compression;
+import io.stave.MergePlan;
+import io.stave.MergeReport;
+import io.stave.SegmentStats;
+import io.stave.Stave;
+import io.stave.StoreListener;
+import io.stave.WriteOptions;
+import io.stave.engine.format.segment.SegmentNames;
+import io.stave.simulation.DamagedFiles.Stored;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Compares the plan, the report and the outputs of manual merges with the records of their inputs. */
+final class MergeDrill implements StoreListener {
+
+    private static final int KEYS = 64;
+    private static final int TEMPLATE_LENGTH = 240;
+
+    private final Simulation run;
+    private final Dice dice;
+    private final SideStore side;
+    private final List<MergeReport> heard = new ArrayList<>();
+
+    private MergeDrill(Simulation run, Dice dice, SideStore side) {
+        this.run = run;
+        this.dice = dice;
+        this.side = side;
+    }
+
+    static void run(Simulation run, Dice dice) {
+        try (SideStore side = new SideStore(run, dice, KEYS)) {
+            MergeDrill drill = new MergeDrill(run, dice, side);
+            side.options = side.options.listener(drill);
+            if (dice.oneIn(3)) {
+                drill.compress();
+                return;
+            }
+            side.blobs = dice.oneIn(3);
+            side.open();
+            for (int i = 0; i < 4; i++) {
+                side.work(dice.upTo(120));
+                drill.merge(i == 3 || dice.oneIn(3));
+            }
+        }
+    }
+
+    @Override
+    public void merged(MergeReport report) {
+        heard.add(report);
+    }
+
+    private void merge(boolean all) {
+        if (dice.oneIn(2)) {
+            side.reopen();
+        }
+        side.checkpoint(); // seals the log
+        run.idle(Duration.ofSeconds(1));
+        Stave store = side.store();
+        List<Stored> records = side.records(side.files);
+        List<SegmentStats> segments = store.stats().segments();
+        List<Long> chosen = segments.stream()
+                .map(SegmentStats::id)
+                .filter(id -> all || dice.oneIn(2))
+                .toList();
+        MergePlan plan = all ? store.planMerge() : store.planMerge(chosen);
+        run.ledger.make(Check.SEGMENT_STATS, () -> segments.forEach(segment -> checkStats(segment, records)));
+        run.ledger.make(Check.MERGE_FORECAST, () -> checkPlan(plan, segments, chosen, all));
+        List<Long> unreadable = plan.segmentIds().stream()
+                .filter(id -> dice.oneIn(12) && bytes(records, id, side::isLive) > 0)
+                .toList();
+        unreadable.forEach(id -> side.process().unreadable.add(SegmentNames.segment(id)));
+        heard.clear();
+        run.log("merge " + (all ? "all" : chosen) + ", but cannot read " + unreadable);
+        MergeReport report = all ? store.merge() : store.merge(chosen);
+        side.process().unreadable.clear();
+        run.idle(Duration.ofSeconds(2));
+        run.ledger.make(Check.MERGE_REPORT, () -> {
+            assertEquals(Set.copyOf(unreadable), Set.copyOf(report.unreadableSegments()));
+            assertEquals(
+                    report.isEmpty() ? List.of() : List.of(report),
+                    heard.stream()
+                            .map(one -> report.inputs().equals(one.inputs()) ? report : one)
+                            .toList());
+            checkReport(report, plan, records, segments);
+        });
+        if (all && unreadable.isEmpty()) {
+            run.ledger.make(Check.MERGE_GARBAGE, () -> {
+                assertTrue(side.records(side.files).stream().allMatch(one -> side.isLive(one) || one.sequence() == 0));
+                assertEquals(plan.reclaimableBytes(), report.bytesReclaimed(), 200.0 * segments.size());
+                assertTrue(store.planMerge().isEmpty() && store.merge().isEmpty(), "a second merge has work");
+            });
+        }
+        side.check();
+    }
+
+    private static long bytes(List<Stored> records, long segment, Predicate<Stored> counted) {
+        return records.stream()
+                .filter(record -> record.file().equals(SegmentNames.segment(segment)) && counted.test(record))
+                .mapToLong(record -> record.record().length())
+                .sum();
+    }
+
+    private void checkStats(SegmentStats segment, List<Stored> records) {
+        long id = segment.id();
+        assertEquals(bytes(records, id, side::isLive), segment.liveBytes(), segment::toString);
+        long garbage = bytes(records, id, record -> record.sequence() > 0 && !side.isLive(record));
+        long markers = bytes(records, id, record -> record.sequence() == 0);
+        long reported = segment.deadBytes() + segment.tombstoneBytes();
+        assertTrue(garbage <= reported && reported <= garbage + markers, segment::toString);
+    }
+
+    private static void checkPlan(MergePlan plan, List<SegmentStats> segments, List<Long> chosen, boolean all) {
+        for (SegmentStats segment : segments) {
+            boolean isInput = plan.segmentIds().contains(segment.id());
+            boolean needed = segment.deadBytes() > 0 || (all && segment.tombstoneBytes() > 0);
+            boolean useful = segment.deadBytes() + segment.tombstoneBytes() > 0;
+            assertTrue(
+                    isInput ? chosen.contains(segment.id()) && useful : !(chosen.contains(segment.id()) && needed),
+                    segment::toString);
+            assertEquals(!isInput, plan.excluded().stream().anyMatch(one -> one.segmentId() == segment.id()));
+        }
+        assertEquals(
+                plan.inputs().stream().mapToLong(SegmentStats::length).sum(),
+                plan.liveBytes() + plan.reclaimableBytes());
+    }
+
+    private void checkReport(MergeReport report, MergePlan plan, List<Stored> before, List<SegmentStats> segments) {
+        Set<String> inputs = report.inputs().stream().map(SegmentNames::segment).collect(Collectors.toSet());
+        List<Stored> read = before.stream()
+                .filter(record -> inputs.contains(record.file()) && record.sequence() > 0)
+                .toList();
+        List<Stored> written = report.outputs().stream()
+                .flatMap(id -> DamagedFiles.parse(side, side.files, SegmentNames.segment(id)).stream())
+                .toList();
+        assertTrue(plan.segmentIds().containsAll(report.inputs()));
+        assertTrue(inputs.stream().noneMatch(side.files::has), "an input stays");
+        assertEquals(read.stream().filter(side::isLive).count(), report.recordsCopied());
+        assertEquals(written.size(), report.recordsCopied() + report.tombstonesKept());
+        assertEquals(report.bytesRead() - report.bytesWritten(), report.bytesReclaimed());
+        long tombstones = read.stream().filter(record -> !record.kind().isPut()).count();
+        assertTrue(
+                report.tombstonesDropped() >= 0 && report.tombstonesKept() + report.tombstonesDropped() <= tombstones);
+        // The records of a merge's output are estimated from its range of sequences, if none of them is read.
+        boolean onlyLog = segments.stream()
+                .filter(segment -> inputs.contains(segment.fileName()))
+                .allMatch(segment -> segment.maxVersion() - segment.minVersion() + 1
+                        == read.stream()
+                                .filter(one -> one.file().equals(segment.fileName()))
+                                .count());
+        long counted = written.size() + report.recordsDropped() + report.tombstonesDropped();
+        assertTrue(onlyLog ? counted == read.size() : counted >= read.size(), () -> read.size() + " in " + report);
+        checkOutputs(read, written, report.outputs().size());
+    }
+
+    /** They keep the order of each input, on which the change feed relies, and all but the last are full. */
+    private static void checkOutputs(List<Stored> read, List<Stored> written, int outputs) {
+        List<Long> order = written.stream().map(Stored::sequence).toList();
+        for (String input : read.stream().map(Stored::file).distinct().toList()) {
+            List<Integer> ranks = read.stream()
+                    .filter(record -> record.file().equals(input))
+                    .map(record -> order.indexOf(record.sequence()))
+                    .filter(rank -> rank >= 0)
+                    .toList();
+            assertEquals(ranks.stream().sorted().toList(), ranks, "the order of " + input);
+        }
+        assertTrue(written.stream().allMatch(record -> record.end() <= SideStore.SEGMENT_LENGTH), "too long");
+        long bytes =
+                written.stream().mapToLong(record -> record.record().length()).sum();
+        assertTrue(outputs <= 1 + bytes / (SideStore.SEGMENT_LENGTH - 500), "too many outputs");
+    }
+
+    /** Only a dictionary can compress these values. Once half of them are deleted, it must not keep their content. */
+    private void compress() {
+        side.options = side.options.segmentLength(dice.of(16 << 10, 64 << 10)).compression(Compression.ZSTD);
+        Stave store = side.open();
+        Random random = new Random(dice.seed());
+        byte[][] templates = new byte[2][TEMPLATE_LENGTH];
+        Stream.of(templates).forEach(random::nextBytes);
+        for (int key = 0; key < KEYS; key++) {
+            byte[] value = Arrays.copyOf(templates[key % 2], TEMPLATE_LENGTH + Long.BYTES);
+            ByteBuffer.wrap(value).putLong(TEMPLATE_LENGTH, random.nextLong());
+            side.put(key, value, WriteOptions.defaults());
+        }
+        long plain = store.stats().space().diskBytes();
+        store.merge();
+        run.ledger.make(Check.ENCODING, () -> {
+            long compressed = store.stats().space().diskBytes();
+            assertTrue(compressed < 0.7 * plain, () -> plain + " bytes are compressed to " + compressed);
+            assertTrue(store.merge().isEmpty(), "a second merge has work");
+        });
+        if (dice.oneIn(2)) {
+            side.reopen();
+        }
+        IntStream.range(0, KEYS / 2).forEach(i -> side.delete(2 * i));
+        side.store().merge();
+        side.check();
+        side.close();
+        byte[] deleted = Arrays.copyOfRange(templates[0], 100, 120);
+        run.ledger.make(Check.MERGE_GARBAGE, () -> Disks.list(side.files, "")
+                .forEach(
+                        name -> assertEquals(-1, Disks.indexOf(side.files, name, deleted), "deleted data in " + name)));
+    }
+}

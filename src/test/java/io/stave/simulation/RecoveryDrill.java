@@ -1,0 +1,293 @@
+package io.stave.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.CorruptionException;
+import io.stave.RecoveryReport;
+import io.stave.Stave;
+import io.stave.StaveException;
+import io.stave.engine.Engine;
+import io.stave.engine.format.hint.HintFile;
+import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.FileHeader;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.repair.RepairPlan;
+import io.stave.engine.repair.SimulatedRepair;
+import io.stave.simulation.DamagedFiles.Stored;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.stream.LongStream;
+
+/** Opens copies of a closed or killed store to which something was done, and knows what each open must report. */
+final class RecoveryDrill {
+
+    private static final int KEYS = 24;
+    private static final int CASES = 8;
+
+    private final Simulation run;
+    private final Dice dice;
+    private final SideStore side;
+    private final List<long[]> progress = new ArrayList<>();
+
+    /** The directory from before the last merge and the last writes. */
+    private SimulatedDirectory earlier;
+
+    private boolean killed;
+
+    private RecoveryDrill(Simulation run, Dice dice, SideStore side) {
+        this.run = run;
+        this.dice = dice;
+        this.side = side;
+        this.earlier = side.files;
+    }
+
+    static void run(Simulation run, Dice dice) {
+        try (SideStore side = new SideStore(run, dice, KEYS)) {
+            RecoveryDrill drill = new RecoveryDrill(run, dice, side);
+            drill.writeHistory();
+            for (int i = 0; i < CASES; i++) {
+                Consumer<SimulatedDirectory> next = dice.of(
+                        drill::loseCaches,
+                        drill::loseCaches,
+                        drill::tearTail,
+                        drill::leaveFiles,
+                        drill::putBackManifest,
+                        drill::addForeignSegment);
+                run.ledger.make(Check.EXACT_RECOVERY, () -> next.accept(side.copy()));
+            }
+        }
+    }
+
+    private void writeHistory() {
+        side.blobs = dice.oneIn(2);
+        side.settings = side.settings.withImageKeys(dice.oneIn(4) ? 2 : side.settings.imageKeys());
+        side.open();
+        side.work(20 + dice.below(40));
+        side.close();
+        earlier = side.copy();
+        side.open();
+        side.work(10);
+        if (!dice.oneIn(3)) {
+            side.store().merge();
+        }
+        side.work(dice.upTo(40));
+        side.put(side.anyKey(), 100);
+        killed = dice.oneIn(2);
+        run.idle(Duration.ofSeconds(5));
+        if (killed) {
+            side.kill();
+        }
+        side.close();
+        side.options = side.options.recoveryProgress(
+                (phase, done, total) -> progress.add(new long[] {phase.ordinal(), done, total}));
+    }
+
+    /** Returns the report, after checking the values, the progress and the files that are left. */
+    private RecoveryReport open(SimulatedDirectory files, List<String> strays) {
+        progress.clear();
+        RecoveryReport report;
+        try (Stave store = side.open(files)) {
+            side.assertHolds(store, side.versions);
+            report = store.recoveryReport();
+            run.idle(Duration.ofSeconds(2));
+            String problems = store.health().problems().toString();
+            assertEquals(!strays.isEmpty(), problems.contains("not part of the store"), problems);
+            assertTrue(!strays.isEmpty() || problems.equals("[]"), problems);
+        }
+        assertEquals(!killed, report.clean());
+        assertFalse(report.created());
+        checkProgress();
+        for (ListedSegment segment : Disks.manifest(files).segments()) {
+            long length = Disks.read(files, SegmentNames.segment(segment.id())).length;
+            assertTrue(
+                    length <= segment.length() + segment.length() / 16, () -> segment + " keeps " + length + " bytes");
+            assertTrue(files.has(HintFile.name(segment.id())), () -> segment + " has no hint");
+        }
+        assertEquals(
+                Disks.manifest(files).segments().size() + strays.size(),
+                Disks.list(files, ".seg").size());
+        assertTrue(!strays.isEmpty() || side.liveBlobs(files).equals(Disks.list(files, ".blob")), "blobs stay");
+        return report;
+    }
+
+    /** The phases come in order, and each ends at its total. */
+    private void checkProgress() {
+        assertEquals(
+                List.of(0L, 1L, 2L),
+                progress.stream().map(call -> call[0]).distinct().toList());
+        for (int i = 0; i < progress.size(); i++) {
+            long[] call = progress.get(i);
+            boolean ends = i + 1 == progress.size() || progress.get(i + 1)[0] != call[0];
+            assertTrue(
+                    call[1] >= 0 && (ends ? call[1] == call[2] : call[1] <= progress.get(i + 1)[1]),
+                    Arrays.toString(call));
+        }
+    }
+
+    private void loseCaches(SimulatedDirectory files) {
+        List<String> hints = new ArrayList<>(Disks.list(files, ".hint"));
+        List<String> tables = Disks.list(files, ".table");
+        List<String> damaged = new ArrayList<>();
+        int missing = 0;
+        for (int i = dice.below(3); i > 0 && !hints.isEmpty(); i--) {
+            String hint = hints.remove(dice.below(hints.size()));
+            if (dice.oneIn(2)) {
+                Disks.delete(files, hint);
+                missing++;
+            } else {
+                files.flip(hint, dice.below(FileHeader.LENGTH));
+                damaged.add(hint);
+            }
+        }
+        String table = tables.isEmpty() || dice.oneIn(3) ? "" : dice.among(tables);
+        if (!table.isEmpty()) {
+            run.repairs.flip(files, table, dice);
+        }
+        run.log("open without " + missing + " hints, and with damage in " + damaged + table);
+        long logged = Disks.manifest(files).segments().stream()
+                .filter(segment -> !segment.isSealed())
+                .filter(segment -> side.records(files, SegmentNames.segment(segment.id())).stream()
+                        .anyMatch(record -> record.sequence() > 0))
+                .count();
+        RecoveryReport report = open(files, List.of());
+        assertEquals(List.of(), report.cuts());
+        assertEquals(logged, report.segmentsSealed());
+        assertEquals(Disks.manifest(files).segments().size(), report.segments());
+        if (tables.isEmpty()) {
+            assertEquals(hints.size(), report.segmentsFromHints());
+            assertEquals(missing + damaged.size() + logged, report.segmentsScanned(), killed ? 1 : 0);
+            assertTrue(report.hintsRejected().stream()
+                    .map(RecoveryReport.RejectedHint::fileName)
+                    .toList()
+                    .containsAll(damaged));
+            assertEquals(report.segmentsScanned() > 0, report.bytesScanned() > 0);
+            long live =
+                    LongStream.of(side.versions).filter(version -> version > 0).count();
+            assertTrue(live <= report.recordsRecovered()
+                    && report.recordsRecovered() <= side.records(files).size());
+        } else {
+            assertEquals(
+                    !table.isEmpty(), String.valueOf(report.keydirRejected()).contains(".table"), report::toString);
+            assertTrue(String.valueOf(report.keydirRejected()).contains(table), report::toString);
+        }
+    }
+
+    /** Appends a part of a record to the log. */
+    private void tearTail(SimulatedDirectory files) {
+        Stored last = side.records(files).stream()
+                .filter(record -> record.sequence() > 0)
+                .max(Comparator.comparingLong(Stored::sequence))
+                .orElseThrow();
+        List<SegmentRecord> records = side.records(files, last.file());
+        int end = records.get(records.size() - 1).offset()
+                + records.get(records.size() - 1).length();
+        byte[] content = Disks.read(files, last.file());
+        int torn = Math.min(content.length - end, dice.upTo(60));
+        if (torn > 0 && !Disks.isSealed(files, last.file())) {
+            run.log("append " + torn + " bytes to " + last.file());
+            Arrays.fill(content, end, end + torn, (byte) 1);
+            files.damage(last.file(), content);
+            List<RecoveryReport.Cut> cuts = open(files, List.of()).cuts();
+            assertEquals(1, cuts.size());
+            assertEquals(
+                    List.of(last.file(), (long) end, (long) torn),
+                    List.of(
+                            cuts.get(0).fileName(),
+                            cuts.get(0).offset(),
+                            cuts.get(0).bytesDropped()));
+            assertEquals(end, Disks.read(files, last.file()).length);
+        }
+    }
+
+    /** A crash may leave the inputs of a merge. After a clean close, only the operator can have put them there. */
+    private void leaveFiles(SimulatedDirectory files) {
+        List<String> added = Disks.list(earlier, "").stream()
+                .filter(name -> name.matches(".*[.](seg|blob)") && !files.has(name) && dice.oneIn(2))
+                .toList();
+        run.log("put back " + added);
+        added.forEach(name -> files.damage(name, Disks.read(earlier, name)));
+        files.damage("MANIFEST.tmp", new byte[10]);
+        files.damage("notes.txt", new byte[10]);
+        List<String> segments =
+                added.stream().filter(name -> name.endsWith(".seg")).toList();
+        RecoveryReport report = open(files, killed ? List.of() : segments);
+        assertTrue(files.has("notes.txt") && !files.has("MANIFEST.tmp"));
+        boolean kept = !killed && !segments.isEmpty();
+        added.forEach(name -> assertEquals(kept, files.has(name), name));
+        assertTrue(kept || report.strayFilesDeleted().containsAll(segments), report::toString);
+        if (kept) { // also after a crash
+            ProcessDirectory process = run.host.access(files);
+            try (Stave store = Engine.open(process, side.options, side.settings)) {
+                process.dieAfter(0);
+            } catch (StaveException e) {
+                assertTrue(process.isDead(), e::toString);
+            }
+            side.open(files).close();
+            added.forEach(name -> assertTrue(files.has(name), name));
+        }
+    }
+
+    /** With the segments that it lists, the store would seem to be intact. */
+    private void putBackManifest(SimulatedDirectory files) {
+        run.log("copy an earlier state over the store");
+        for (String name : Disks.list(earlier, "")) {
+            if (name.equals("MANIFEST") || (!files.has(name) && name.matches(".*[.](seg|hint|blob)"))) {
+                files.damage(name, Disks.read(earlier, name));
+            }
+        }
+        List<String> newer = Disks.list(files, ".seg").stream()
+                .filter(name -> !earlier.has(name))
+                .toList();
+        if (dice.oneIn(3)) { // the records still show that they are newer
+            newer.forEach(name -> files.flip(name, dice.below(FileHeader.LENGTH)));
+            Disks.list(files, ".blob").stream()
+                    .filter(name -> !earlier.has(name))
+                    .forEach(name -> Disks.delete(files, name));
+            assertRefused(files, "MANIFEST");
+            return;
+        }
+        assertRefused(files, "MANIFEST");
+        try {
+            RepairPlan plan = SimulatedRepair.run(run.host.access(files), run.host.access(new SimulatedDirectory()));
+            assertNotNull(plan.rebuild());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        side.assertHolds(files, side.versions);
+    }
+
+    private void addForeignSegment(SimulatedDirectory files) {
+        SimulatedDirectory other = new SimulatedDirectory();
+        try (Stave store = side.open(other)) {
+            store.put(new byte[1], new byte[1]);
+        }
+        String name = SegmentNames.segment(1 << 20);
+        run.log("add a segment of another store");
+        files.damage(name, Disks.read(other, Disks.list(other, ".seg").get(0)));
+        assertRefused(files, name);
+    }
+
+    private void assertRefused(SimulatedDirectory files, String culprit) {
+        Map<String, ByteBuffer> before = Disks.contents(files);
+        ProcessDirectory process = run.host.access(files);
+        CorruptionException refusal =
+                assertThrows(CorruptionException.class, () -> Engine.open(process, side.options, side.settings)
+                        .close());
+        assertEquals(culprit, refusal.file());
+        assertEquals(before, Disks.contents(files));
+        assertEquals(List.of(), process.held());
+    }
+}

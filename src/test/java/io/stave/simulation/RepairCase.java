@@ -1,0 +1,332 @@
+package io.stave.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.CorruptionException;
+import io.stave.Stave;
+import io.stave.StoreIOException;
+import io.stave.WriteOptions;
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.repair.Generation;
+import io.stave.engine.repair.KeyRecord;
+import io.stave.engine.repair.Rebuild;
+import io.stave.engine.repair.RepairPlan;
+import io.stave.engine.repair.SalvagedRestore;
+import io.stave.engine.repair.SimulatedRepair;
+import io.stave.simulation.DamagedFiles.Stored;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+
+/** One case of a {@link RepairDrill}: damages a copy of its store, repairs that, and compares it with the expected. */
+final class RepairCase {
+
+    private final Simulation run;
+    private final Dice dice;
+    private final RepairDrill drill;
+    private final SideStore side;
+    private final DamagedFiles damaged;
+    private final SimulatedDirectory quarantine = new SimulatedDirectory();
+
+    private final List<Generation> backups = new ArrayList<>();
+    private boolean spares;
+
+    /** The sequences of which a backup or a spare segment has an intact record that the repair must take. */
+    private final Set<Long> supplied = new HashSet<>();
+
+    /** Those that it may take, if it can tell that they are this store's. */
+    private final Set<Long> offered = new HashSet<>();
+
+    private final Set<String> suppliedBlobs = new HashSet<>();
+
+    /** A second one follows an interrupted repair. */
+    private final List<RepairPlan> plans = new ArrayList<>();
+
+    RepairCase(Simulation run, Dice dice, RepairDrill drill) {
+        this.run = run;
+        this.dice = dice;
+        this.drill = drill;
+        this.side = drill.side;
+        this.damaged = new DamagedFiles(run, dice, side, side.files);
+    }
+
+    void run() {
+        run.log("damage a copy of the drill's store");
+        damage();
+        if (dice.oneIn(3)) {
+            offerBackups();
+        } else if (!drill.beforeMerges.isEmpty() && damaged.files.has("MERGED") && dice.oneIn(3)) {
+            offerSpares();
+        }
+        SimulatedDirectory before = damaged.files.afterCrash(CrashState.everything());
+        boolean salvages = !drill.killed && !spares && backups.isEmpty() && dice.oneIn(6);
+        SimulatedDirectory repaired = salvages ? salvage(before) : repair(before);
+        RepairPlan plan = plans.get(0);
+        RepairFindings findings = new RepairFindings(drill, damaged, plan);
+        if (plans.size() == 1 && !salvages) {
+            run.ledger.make(Check.REPAIR_REPORT, () -> findings.keepsEvidence(repaired, quarantine, spares));
+        }
+        long[] found = open(repaired);
+        ExpectedRepair expected = expected(this::isGone);
+        run.ledger.make(Check.EXACT_REPAIR, () -> compare(found, expected));
+        run.ledger.make(Check.REPAIR_REPORT, () -> {
+            findings.reportsLosses(
+                    expected, found, !spares && backups.isEmpty(), offered.equals(supplied) && !drill.restored);
+            if (!spares && backups.isEmpty()) {
+                findings.locatesDamage();
+            }
+        });
+        if (!spares && backups.isEmpty() && !salvages) {
+            run.ledger.make(Check.REPAIR_WARNINGS, () -> findings.warns(found));
+        }
+        if (drill.ownCheckpoints > 0 && !salvages && plans.size() == 1 && dice.oneIn(3)) {
+            PreservedBackup.check(run, dice, side, drill.checkpoints.get(0), repaired, found, plan);
+        }
+    }
+
+    // ---- the damage
+
+    private void damage() {
+        List<String> candidates = new ArrayList<>(damaged.withData());
+        if (candidates.size() > 1 && dice.oneIn(2)) {
+            damaged.loseManifest();
+            if (dice.oneIn(4)) {
+                damaged.delete("MERGED");
+            }
+        }
+        if (dice.oneIn(4)) {
+            damaged.damageBlob();
+        }
+        for (int i = dice.of(0, 1, 1, 1, 1, 2); i > 0 && candidates.size() > 1; i--) {
+            String name = candidates.remove(dice.below(candidates.size()));
+            if (dice.oneIn(3)) {
+                damaged.delete(DamagedFiles.hint(name));
+            }
+            // The expected state allows for one cut.
+            if (!damaged.mayBeCut(name) || damaged.lost.keySet().stream().noneMatch(damaged::mayBeCut)) {
+                damaged.damageSegment(name);
+            }
+        }
+    }
+
+    private void offerBackups() {
+        for (int i = 0; i < drill.checkpoints.size(); i++) {
+            DamagedFiles backup = new DamagedFiles(run, dice, side, drill.checkpoints.get(i));
+            run.log("offer backup " + i);
+            if (dice.oneIn(3) && !backup.withData().isEmpty()) {
+                backup.damageSegment(dice.among(backup.withData()));
+            } else if (dice.oneIn(4)) {
+                backup.damageBlob();
+            } else if (dice.oneIn(6)) {
+                backup.loseManifest();
+            }
+            boolean proven = i < drill.ownCheckpoints && !backup.lostManifest;
+            for (Stored record : backup.all().filter(one -> !backup.isLost(one)).toList()) {
+                offer(record, proven);
+                if (backup.hasBlob(record.blob())) {
+                    suppliedBlobs.add(record.blob());
+                }
+            }
+            Disks.list(backup.files, ".blob").stream().filter(backup::hasBlob).forEach(suppliedBlobs::add);
+            backups.add(new Generation("backup " + i, run.host.access(backup.files)));
+        }
+    }
+
+    /** The inputs of a merge, as in a copy that was made while it ran. */
+    private void offerSpares() {
+        SimulatedDirectory earlier = dice.among(drill.beforeMerges);
+        for (String name : Disks.list(earlier, ".seg")) {
+            if (!damaged.segments.containsKey(name) && !dice.oneIn(4)) {
+                run.log("put " + name + " back");
+                damaged.files.damage(name, Disks.read(earlier, name));
+                DamagedFiles.parse(side, earlier, name).forEach(record -> offer(record, true));
+                spares = true;
+            }
+        }
+    }
+
+    private void offer(Stored record, boolean proven) {
+        offered.add(record.sequence());
+        if (proven) {
+            supplied.add(record.sequence());
+        }
+    }
+
+    // ---- the repair
+
+    private SimulatedDirectory salvage(SimulatedDirectory source) {
+        run.log("salvage it");
+        SimulatedDirectory target = new SimulatedDirectory();
+        try {
+            plans.add(SalvagedRestore.run(
+                    new Generation("damaged", run.host.access(source)),
+                    List.of(),
+                    run.host.access(target),
+                    (done, total) -> {}));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        run.repairs.record(plans.get(0));
+        return target.afterCrash(CrashState.syncedOnly());
+    }
+
+    private SimulatedDirectory repair(SimulatedDirectory found) {
+        if (dice.oneIn(2)) {
+            quarantine.refuseLinks();
+        }
+        if (dice.oneIn(3)) { // from an earlier repair
+            damaged.lost.keySet().forEach(name -> quarantine.damage(name, RepairFindings.EARLIER));
+        }
+        SimulatedDirectory files = found;
+        if (dice.oneIn(5)) {
+            repair(files, dice.upTo(100));
+            files = files.afterCrash(CrashState.random(dice.seed()));
+        }
+        repair(files, Long.MAX_VALUE);
+        return files.afterCrash(dice.of(CrashState.syncedOnly(), CrashState.everything()));
+    }
+
+    private void repair(SimulatedDirectory files, long callsUntilCrash) {
+        ProcessDirectory process = run.host.access(files);
+        try {
+            SimulatedRepair.run(process, run.host.access(quarantine), backups, plan -> {
+                plans.add(plan);
+                run.repairs.record(plan);
+                process.dieAfter(callsUntilCrash);
+            });
+        } catch (IOException | StoreIOException e) {
+            run.ledger.failed(Check.NO_EXCEPTION, process.isDead() ? "a killed process" : null, "a repair", e);
+        }
+        run.ledger.make(Check.LEAKS, () -> assertEquals(List.of(), process.held(), "after a repair"));
+    }
+
+    /** Deletes the keys whose blobs are lost, as the command does, and returns the version of each key. */
+    private long[] open(SimulatedDirectory repaired) {
+        long[] found = new long[side.versions.length];
+        try (Stave store = side.open(repaired)) {
+            for (KeyRecord put : plans.get(plans.size() - 1).losses().blobs()) {
+                store.delete(put.key(), put.version(), WriteOptions.defaults());
+            }
+        }
+        try (Stave store = side.open(repaired)) {
+            run.ledger.make(Check.EXACT_REPAIR, () -> {
+                Arrays.setAll(found, key -> read(store, key));
+                long last = damaged.all().mapToLong(Stored::sequence).max().orElse(0);
+                boolean cut = damaged.lost.keySet().stream().anyMatch(damaged::mayBeCut);
+                assertTrue(store.put(new byte[] {1}, new byte[1]) > last, "a version is used again");
+                assertTrue(
+                        cut
+                                || spares
+                                || plans.size() > 1
+                                || store.health().problems().isEmpty(),
+                        store.health()::describe);
+            });
+        }
+        return found;
+    }
+
+    private long read(Stave store, int key) {
+        try {
+            return side.read(store, key);
+        } catch (CorruptionException e) {
+            // A write that the open has cut off may have replaced a blob.
+            assertTrue(Faults.isMissingBlob(e) && !store.recoveryReport().cuts().isEmpty(), e::toString);
+            store.delete(side.keys.key(key));
+            return 0;
+        }
+    }
+
+    // ---- the result
+
+    private boolean isGone(Stored record) {
+        return damaged.isLost(record) && !supplied.contains(record.sequence());
+    }
+
+    private ExpectedRepair expected(Predicate<Stored> isGone) {
+        return new ExpectedRepair(damaged, side.versions.length, isGone, suppliedBlobs);
+    }
+
+    private void compare(long[] found, ExpectedRepair expected) {
+        List<Integer> wrong = differences(found, expected);
+        for (String segment : damaged.lost.keySet()) {
+            if (!wrong.isEmpty() && damaged.mayBeCut(segment) && !isCertified(segment)) {
+                Set<Stored> cut = cutOff(segment);
+                wrong = differences(
+                        found,
+                        expected(record ->
+                                isGone(record) || (cut.contains(record) && !supplied.contains(record.sequence()))));
+            }
+        }
+        assertEquals(
+                List.of(),
+                wrong,
+                () -> "the versions are " + Arrays.toString(found) + ", expected " + Arrays.toString(expected.versions)
+                        + ", and were " + Arrays.toString(side.versions));
+    }
+
+    private List<Integer> differences(long[] found, ExpectedRepair expected) {
+        return IntStream.range(0, found.length)
+                .filter(key -> found[key] != expected.versions[key] && !isPermitted(key, found[key], expected))
+                .boxed()
+                .toList();
+    }
+
+    private boolean isPermitted(int key, long version, ExpectedRepair expected) {
+        boolean hasLostRecord = damaged.allLost()
+                .anyMatch(lost -> isGone(lost)
+                        && lost.record().first() <= key
+                        && key < lost.record().end()
+                        && (offered.contains(lost.sequence()) || lost.kind() == RecordKind.DROP));
+        if (hasLostRecord && (version == 0 || version == side.versions[key] || version > expected.versions[key])) {
+            return true; // another file has had that record
+        }
+        boolean mayBeMerged = plans.stream()
+                .anyMatch(plan -> plan.rebuild() != null
+                        && plan.rebuild().warnings().toString().contains(Rebuild.MAY_BE_MERGED));
+        return (mayBeMerged && expected.versions[key] == 0 && offered.contains(version))
+                || plans.stream()
+                        .flatMap(plan -> plan.unconfirmed().stream())
+                        .anyMatch(put -> put.version() == version && !expected.isNewerThan(key, version));
+    }
+
+    /** Whether an intact sync marker shows that the damaged bytes were durable. */
+    private boolean isCertified(String segment) {
+        int end = damaged.lost.get(segment).stream().mapToInt(Stored::end).max().orElse(0);
+        ByteBuffer content = SegmentRecord.content(side.files, segment);
+        return !damaged.lostHeaders.contains(segment)
+                && damaged.segments.get(segment).stream()
+                        .anyMatch(marker -> marker.kind() == RecordKind.SYNC_MARKER
+                                && !damaged.isLost(marker)
+                                && RecordFormat.sequence(
+                                                content, marker.record().offset())
+                                        >= end);
+    }
+
+    /** The records from the damaged batch to the end of the log. */
+    private Set<Stored> cutOff(String segment) {
+        List<Stored> records = damaged.segments.get(segment);
+        List<Stored> lost = damaged.lost.get(segment);
+        int first = lost.isEmpty() ? 0 : records.indexOf(lost.get(0));
+        while (first > 0 && records.get(first - 1).record().continues()) {
+            first--;
+        }
+        Set<Stored> cut = new HashSet<>(records.subList(first, records.size()));
+        damaged.segments.tailMap(segment, false).forEach((later, itsRecords) -> {
+            if (damaged.mayBeCut(later) && Disks.header(side.files, later).baseSequence() > 0) {
+                cut.addAll(itsRecords);
+            }
+        });
+        return cut;
+    }
+}

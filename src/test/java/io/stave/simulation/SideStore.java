@@ -1,0 +1,274 @@
+package io.stave.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.stave.Batch;
+import io.stave.BatchResult;
+import io.stave.CheckpointOptions;
+import io.stave.CheckpointReport;
+import io.stave.Durability;
+import io.stave.Entry;
+import io.stave.MergePolicy;
+import io.stave.Options;
+import io.stave.ReadOnlyStave;
+import io.stave.ReadView;
+import io.stave.Stave;
+import io.stave.StaveException;
+import io.stave.WriteOptions;
+import io.stave.engine.Engine;
+import io.stave.engine.StoreInternals;
+import io.stave.engine.common.EngineSettings;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.model.Keys;
+import io.stave.simulation.DamagedFiles.Stored;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The store of a <i>drill</i>: an operation that needs a known history and no other fault, so that its checks can be
+ * exact. The run's own store is left alone meanwhile. One thread writes, so the model is just a version per key.
+ */
+final class SideStore implements AutoCloseable {
+
+    static final int SEGMENT_LENGTH = 4 << 10;
+    static final int BLOB_THRESHOLD = 512;
+
+    final KeyUniverse keys;
+
+    /** The version of each key's value, or 0 if it has none. */
+    final long[] versions;
+
+    SimulatedDirectory files = new SimulatedDirectory();
+
+    // These two apply from the next open on.
+    Options options = Configuration.plainOptions()
+            .segmentLength(SEGMENT_LENGTH)
+            .durability(Durability.OS)
+            .mergePolicy(MergePolicy.manual())
+            .blobThreshold(BLOB_THRESHOLD)
+            .blobChunkLength(BLOB_THRESHOLD)
+            .scrubPeriod(Duration.ZERO)
+            .warmUp(false);
+    EngineSettings settings;
+
+    // What work() includes.
+    boolean drops;
+    boolean blobs;
+
+    private final Simulation run;
+    private final Dice dice;
+    private final Map<Long, byte[]> values = new HashMap<>();
+    private ProcessDirectory process;
+    private @Nullable Stave store;
+
+    SideStore(Simulation run, Dice dice, int keyCount) {
+        this.run = run;
+        this.dice = dice;
+        this.keys = new KeyUniverse(KeyUniverse.Shape.TEXT, keyCount);
+        this.versions = new long[keyCount];
+        this.settings = run.host
+                .settings()
+                .withLargeBytes(Stave.MAX_VALUE_LENGTH)
+                .withImageKeys(EngineSettings.DEFAULT.imageKeys());
+        this.process = run.host.access(files);
+    }
+
+    // ---- opens and closes
+
+    Stave open() {
+        process = run.host.access(files);
+        store = Engine.open(process, options, settings);
+        return store();
+    }
+
+    /** Opens other files with the same options. The caller closes that store. */
+    Stave open(SimulatedDirectory other) {
+        return run.lie.apply(Engine.open(run.host.access(other), options, settings));
+    }
+
+    Stave store() {
+        return run.lie.apply(Objects.requireNonNull(store));
+    }
+
+    ProcessDirectory process() {
+        return process;
+    }
+
+    @Override
+    public void close() {
+        Stave open = store;
+        store = null;
+        if (open != null) {
+            try {
+                open.close();
+            } catch (StaveException e) {
+                run.ledger.failed(Check.NO_EXCEPTION, process.isDead() ? "a killed process" : null, "a close", e);
+            }
+            run.ledger.make(Check.LEAKS, () -> assertEquals(List.of(), process.held(), "after a drill"));
+        }
+    }
+
+    void kill() {
+        run.log("kill the drill's process");
+        process.dieAfter(0);
+        close();
+    }
+
+    void reopen() {
+        close();
+        open();
+    }
+
+    SimulatedDirectory copy() {
+        SimulatedDirectory copy = files.afterCrash(CrashState.everything());
+        copy.capacity(Configuration.LARGE_VOLUME);
+        return copy;
+    }
+
+    CheckpointReport checkpoint(ProcessDirectory target, CheckpointOptions how) {
+        return StoreInternals.checkpoint(Objects.requireNonNull(store), target, how);
+    }
+
+    /** Returns a new checkpoint without links. */
+    SimulatedDirectory checkpoint() {
+        SimulatedDirectory target = new SimulatedDirectory();
+        checkpoint(run.host.access(target), CheckpointOptions.defaults().link(false));
+        return target;
+    }
+
+    // ---- writes
+
+    int anyKey() {
+        return dice.below(versions.length);
+    }
+
+    byte[] value(int length) {
+        return Keys.text(dice.below(1 << 30), length);
+    }
+
+    long put(int key, int length) {
+        return put(key, value(length), WriteOptions.defaults());
+    }
+
+    long put(int key, byte[] value, WriteOptions how) {
+        return wrote(key, store().put(keys.key(key), value, how), value);
+    }
+
+    /** Records a put that the drill has made itself. */
+    long wrote(int key, long version, byte[] value) {
+        versions[key] = version;
+        values.put(version, value);
+        return version;
+    }
+
+    void putAll(int length) {
+        IntStream.range(0, versions.length).forEach(key -> put(key, length));
+    }
+
+    void delete(int key) {
+        store().delete(keys.key(key));
+        versions[key] = 0;
+    }
+
+    void drop(int first, int end) {
+        KeyUniverse.Span span = keys.between(first, end);
+        store().dropRange(span.from(), span.to());
+        Arrays.fill(versions, span.first(), span.end(), 0);
+    }
+
+    /** Makes this many random writes. */
+    void work(int writes) {
+        for (int i = 0; i < writes; i++) {
+            int key = anyKey();
+            int choice = dice.below(20);
+            if (choice < 4) {
+                delete(key);
+            } else if (choice == 4 && drops) {
+                drop(key, key + dice.upTo(6));
+            } else if (choice == 5) {
+                putTwo(key, (key + 1) % versions.length);
+            } else {
+                put(key, choice == 6 && blobs ? BLOB_THRESHOLD + dice.upTo(600) : 20 + dice.below(300));
+            }
+        }
+    }
+
+    private void putTwo(int one, int other) {
+        byte[] value = value(100);
+        BatchResult result = store().apply(new Batch().put(keys.key(one), value).put(keys.key(other), value));
+        wrote(one, result.version(0), value);
+        wrote(other, result.version(1), value);
+    }
+
+    // ---- reads
+
+    /** Returns the version of a key's value, or 0, after comparing that value with what was written. */
+    long read(ReadView view, int key) {
+        Entry entry = view.getEntry(keys.key(key));
+        if (entry == null) {
+            return 0;
+        }
+        assertArrayEquals(values.get(entry.version()), entry.value(), () -> "the value of key " + key);
+        return entry.version();
+    }
+
+    void assertHolds(ReadView view, long[] expected) {
+        for (int key = 0; key < expected.length; key++) {
+            assertEquals(expected[key], read(view, key), "the version of key " + key);
+        }
+    }
+
+    void assertHolds(SimulatedDirectory other, long[] expected) {
+        try (ReadOnlyStave copy = run.host.openReadOnly(other)) {
+            assertHolds(copy, expected);
+        }
+    }
+
+    /** The model in the form that {@link Reads} expects. */
+    Window window() {
+        Value[] state = LongStream.of(versions)
+                .mapToObj(version ->
+                        version == 0 ? null : new Value(values.get(version), Value.NO_EXPIRY, version, version))
+                .toArray(Value[]::new);
+        return Window.of(state, run.millis(), run.millis());
+    }
+
+    /** Compares the open store with the model. */
+    void check() {
+        run.ledger.make(Check.READ, () -> assertHolds(store(), versions));
+    }
+
+    /** The records of all segments, in file order. */
+    List<Stored> records(SimulatedDirectory directory) {
+        return Disks.list(directory, ".seg").stream()
+                .flatMap(name -> DamagedFiles.parse(this, directory, name).stream())
+                .toList();
+    }
+
+    boolean isLive(Stored record) {
+        return record.kind().isPut() && versions[record.record().first()] == record.sequence();
+    }
+
+    /** The files of the blobs that keys refer to. */
+    List<String> liveBlobs(SimulatedDirectory directory) {
+        return records(directory).stream()
+                .filter(record -> isLive(record) && !record.blob().isEmpty())
+                .map(Stored::blob)
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    List<SegmentRecord> records(SimulatedDirectory directory, String segment) {
+        return SegmentRecord.list(keys, directory, segment);
+    }
+}

@@ -1,0 +1,210 @@
+package io.stave.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Batch;
+import io.stave.Durability;
+import io.stave.Overflow;
+import io.stave.Stats;
+import io.stave.Stave;
+import io.stave.StoreBusyException;
+import io.stave.WriteOptions;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+
+/** Makes writes while an fsync takes a second, so that it is known which of them are pending. */
+final class WriteDrill {
+
+    private static final int KEYS = 16;
+    private static final int ASYNC_BYTES = 64 << 10;
+    private static final int VALUE_LENGTH = 4_000;
+    private static final WriteOptions SYNC = WriteOptions.defaults().durability(Durability.SYNC);
+
+    private final Simulation run;
+    private final Dice dice;
+    private final SideStore side;
+    private final Stave store;
+    private int fsyncs;
+
+    private WriteDrill(Simulation run, Dice dice, SideStore side) {
+        this.run = run;
+        this.dice = dice;
+        this.side = side;
+        side.options =
+                side.options.segmentLength(1 << 20).asyncBytes(ASYNC_BYTES).blobThreshold(2 * ASYNC_BYTES);
+        this.store = side.open();
+    }
+
+    static void run(Simulation run, Dice dice) {
+        try (SideStore side = new SideStore(run, dice, KEYS)) {
+            WriteDrill drill = new WriteDrill(run, dice, side);
+            side.putAll(20);
+            for (int i = 0; i < 5; i++) {
+                side.store().sync();
+                run.idle(Duration.ofSeconds(3));
+                drill.fsyncs = 0;
+                side.process().beforeSegmentSync = drill::delay;
+                run.ledger.make(
+                        Check.PENDING_WRITES,
+                        dice.of(
+                                drill::limitAsyncBytes,
+                                drill::shareFsyncs,
+                                drill::seePending,
+                                drill::keepExpiry,
+                                drill::writeDirectly));
+                side.process().beforeSegmentSync = () -> {};
+                side.check();
+            }
+        }
+    }
+
+    private void delay() {
+        fsyncs++;
+        run.scheduler.sleep(Duration.ofSeconds(1).toNanos());
+    }
+
+    private CompletableFuture<?> putAsync(int key, int length, WriteOptions how) {
+        byte[] value = side.value(length);
+        return store.putAsync(side.keys.key(key), value, how).thenAccept(version -> side.wrote(key, version, value));
+    }
+
+    /** Returns once the fsync of a put has begun. Later writes then gather in one group. */
+    private CompletableFuture<?> holdTheLog() {
+        CompletableFuture<?> first = putAsync(0, 10, SYNC);
+        run.idle(Duration.ofMillis(100));
+        return first;
+    }
+
+    private void limitAsyncBytes() {
+        run.log("put more than the limit on asynchronous writes");
+        WriteOptions refusing = SYNC.overflow(Overflow.REFUSE);
+        Simulation.join(putAsync(1, ASYNC_BYTES + 1, refusing)); // fits, since it is alone
+        run.idle(Duration.ofMillis(100));
+        List<CompletableFuture<?>> pending = new ArrayList<>();
+        assertThrows(StoreBusyException.class, () -> {
+            while (pending.size() <= ASYNC_BYTES / VALUE_LENGTH) {
+                pending.add(putAsync(side.anyKey(), VALUE_LENGTH, refusing));
+            }
+        });
+        long inFlight = store.peekStats().operations().asyncBytesInFlight();
+        assertTrue(pending.size() >= ASYNC_BYTES / VALUE_LENGTH - 1, "a put is refused below the limit");
+        assertTrue(
+                (long) pending.size() * VALUE_LENGTH <= inFlight && inFlight <= ASYNC_BYTES, () -> inFlight + " bytes");
+        long before = run.millis();
+        CompletableFuture<?> blocked = putAsync(side.anyKey(), VALUE_LENGTH, SYNC);
+        assertTrue(run.millis() - before > 500, "a put has not waited for room");
+        pending.forEach(Simulation::join);
+        Simulation.join(blocked);
+        run.idle(Duration.ofMillis(100));
+        assertEquals(0, store.peekStats().operations().asyncBytesInFlight());
+    }
+
+    private void shareFsyncs() {
+        run.log("put without an fsync, and then with one from many threads");
+        long before = run.millis();
+        side.putAll(20);
+        assertTrue(fsyncs == 0 && run.millis() - before < 500, "a put waits for an fsync that it does not need");
+        Stats.Commits earlier = store.stats().commits();
+        CompletableFuture<?> first = holdTheLog();
+        List<CompletableFuture<?>> writers = IntStream.range(1, 2 + dice.below(6))
+                .<CompletableFuture<?>>mapToObj(key -> {
+                    byte[] value = side.value(20);
+                    return run.scheduler.start(() -> side.put(key, value, SYNC));
+                })
+                .toList();
+        Simulation.join(first);
+        writers.forEach(Simulation::join);
+        assertEquals(2, fsyncs);
+        Stats.Commits commits = store.stats().commits();
+        assertEquals(2, commits.forceNanos().count() - earlier.forceNanos().count());
+        assertEquals(2, commits.groupRecords().count() - earlier.groupRecords().count());
+    }
+
+    /** Readers do not see pending writes, but the conditions of later ones do. */
+    private void seePending() {
+        int key = 1 + dice.below(KEYS - 2);
+        byte[] bytes = side.keys.key(key);
+        long published = side.versions[key];
+        boolean present = published != 0;
+        List<CompletableFuture<?>> pending = new ArrayList<>(List.of(holdTheLog()));
+        for (int i = 1 + dice.below(3); i > 0; i--) {
+            int choice = dice.below(3);
+            run.log(List.of("put", "delete", "drop").get(choice) + " key " + key);
+            present = choice == 0;
+            Batch drop = new Batch().dropRange(bytes, side.keys.key(key + 1));
+            pending.add(
+                    present
+                            ? putAsync(key, 30, SYNC)
+                            : (choice == 1 ? store.deleteAsync(bytes, SYNC) : store.applyAsync(drop, SYNC))
+                                    .thenRun(() -> side.versions[key] = 0));
+            if (dice.oneIn(3)) {
+                break;
+            }
+        }
+        assertEquals(published, side.read(store, key), "a read sees a pending write");
+        byte[] value = side.value(40);
+        boolean ifAbsent = published == 0 || dice.oneIn(2);
+        long version = ifAbsent ? store.putIfAbsent(bytes, value) : store.compareAndSet(bytes, published, value);
+        pending.forEach(Simulation::join);
+        run.idle(Duration.ofMillis(100));
+        assertEquals(ifAbsent && !present, version != 0, "the result of the condition");
+        if (version != 0) {
+            side.wrote(key, version, value);
+        }
+    }
+
+    private void keepExpiry() {
+        int key = 1 + dice.below(KEYS - 1);
+        byte[] bytes = side.keys.key(key);
+        Instant expiry = Instant.ofEpochMilli(run.millis()).plus(Duration.ofDays(1));
+        WriteOptions keeping = WriteOptions.defaults().keepExpiry(true);
+        run.log("keep the expiry of key " + key);
+        long first = side.put(key, side.value(10), WriteOptions.defaults().expiry(expiry));
+        byte[] value = side.value(20);
+        assertEquals(0, store.putIfAbsent(bytes, value, keeping));
+        assertEquals(0, store.compareAndSet(bytes, first + 1, value, keeping));
+        side.wrote(key, store.compareAndSet(bytes, first, value, keeping), value);
+        assertEquals(expiry, store.getEntry(bytes).expiry());
+        CompletableFuture<?> held = holdTheLog();
+        CompletableFuture<?> pending = putAsync(key, 30, SYNC.expiry(expiry.plusSeconds(1)));
+        long version = dice.oneIn(2)
+                ? store.put(bytes, value, keeping)
+                : store.apply(new Batch().put(bytes, value, keeping)).firstVersion();
+        Simulation.join(held);
+        Simulation.join(pending);
+        side.wrote(key, version, value);
+        assertEquals(expiry.plusSeconds(1), store.getEntry(bytes).expiry());
+    }
+
+    /** A function that invalidates its own reads is stopped before it repeats that write, or after a few others. */
+    private void writeDirectly() {
+        int kind = dice.below(3);
+        run.log("write directly from a transaction: "
+                + List.of("once", "the same key", "new keys").get(kind));
+        AtomicInteger applied = new AtomicInteger();
+        Runnable call = () -> store.runInTransaction(transaction -> {
+            int key = kind == 2 ? applied.get() : 0;
+            var unused = transaction.get(side.keys.key(key));
+            if (kind > 0 || applied.get() == 0) {
+                side.put(key, 20);
+                assertTrue(applied.incrementAndGet() < KEYS, "the function is repeated without end");
+            }
+            transaction.delete(new byte[1]);
+        });
+        if (kind == 0) {
+            call.run();
+        } else {
+            String message =
+                    assertThrows(IllegalStateException.class, call::run).getMessage();
+            assertTrue(message.contains(kind == 1 ? "One such write" : "8 such writes"), message);
+        }
+        assertEquals(kind == 2 ? 8 : 1, applied.get());
+    }
+}
