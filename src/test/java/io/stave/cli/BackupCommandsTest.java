@@ -64,6 +64,15 @@ class BackupCommandsTest {
         run(ExitCode.OK, "backup", "create", "--store", store, target);
     }
 
+    @Test
+    void firstBackupOnTheStoresFileSystemWarns() {
+        Path fresh = target.resolveSibling("fresh");
+        String first = run(ExitCode.OK, "backup", "create", "--store", store, fresh);
+        String second = run(ExitCode.OK, "backup", "create", "--store", store, fresh);
+        assertMentions(first, "store's file system");
+        assertFalse(second.contains("store's file system"), second);
+    }
+
     private void merge() {
         try (Stave open = Stave.open(store, Shop.OPTIONS)) {
             open.merge();

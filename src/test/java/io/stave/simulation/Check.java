@@ -48,6 +48,8 @@ enum Check {
     INTERVAL(15),
     /** An injected fault explains each exception. */
     NO_EXCEPTION(50),
+    /** After a failed fsync, a store refuses all writes, changes no file, and serves reads. */
+    STOPPED_STORE(99),
     /** The log has no exception of an unexpected type. */
     LOG(99),
     /** A closed store holds no file, mapping, memory or lock. */
@@ -144,6 +146,8 @@ enum Check {
 
     /** An idle store changes no file. */
     IDLE_COST(15),
+    /** A drop writes few tombstones, takes no memory of a snapshot, and keeps little garbage from merges. */
+    DROP_COST(99),
     SIZE_COST(20),
     CLOSE_COST(10),
     SCAN_COST(3),

@@ -144,6 +144,8 @@ class ChecksFailTest {
                     case SWEEP -> () -> withStatsOfTheMainStore("peekStats", Operation.EXPIRY_DRILL);
                     case PENDING_WRITES -> () -> withStatsOfTheMainStore("peekStats", Operation.WRITE_DRILL);
                     case BLOB_FILES -> () -> withStatsOfTheMainStore("stats", Operation.BLOB_DRILL);
+                    case STOPPED_STORE -> () -> withLie("sync", (store, in, truth) -> null, Operation.STOP_DRILL);
+                    case DROP_COST -> () -> withStatsOfTheMainStore("stats", Operation.DROP_DRILL);
                     case LAST_COPY -> this::loseTheBackupsFiles;
                     case STRAY_FILE -> this::hideAStrayFile;
                     case FOREIGN_FILE ->

@@ -34,6 +34,10 @@ final class DamagedFiles {
             return record.kind();
         }
 
+        boolean appliesTo(int key) {
+            return record.first() <= key && key < record.end();
+        }
+
         int end() {
             return record.offset() + record.length();
         }

@@ -105,6 +105,8 @@ enum Operation {
     POLICY_DRILL(4, PolicyDrill::run),
     EXPIRY_DRILL(1, ExpiryDrill::run),
     WRITE_DRILL(1, WriteDrill::run),
+    STOP_DRILL(1, StopDrill::run),
+    DROP_DRILL(2, DropDrill::run),
     BLOB_DRILL(1, BlobDrill::run),
     DAMAGE_DRILL(3, DamageDrill::run),
     BACKUP_DRILL(1, BackupDrill::run);

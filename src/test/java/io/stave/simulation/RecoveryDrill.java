@@ -11,6 +11,7 @@ import io.stave.RecoveryReport;
 import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.engine.Engine;
+import io.stave.engine.common.Delays;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.SegmentNames;
@@ -74,6 +75,9 @@ final class RecoveryDrill {
     private void writeHistory() {
         side.blobs = dice.oneIn(2);
         side.settings = side.settings.withImageKeys(dice.oneIn(4) ? 2 : side.settings.imageKeys());
+        Delays delays = side.settings.delays();
+        side.settings = side.settings.withDelays(
+                new Delays(delays.idleNanos(), 0, delays.deletionPauseFactor(), delays.closeNanos()));
         side.open();
         side.work(20 + dice.below(40));
         side.close();
@@ -110,6 +114,7 @@ final class RecoveryDrill {
         assertEquals(!killed, report.clean());
         assertFalse(report.created());
         checkProgress();
+        assertEquals(List.of(), new RepairReport(run).dryRun(files).hints(), "damaged hints stay");
         for (ListedSegment segment : Disks.manifest(files).segments()) {
             long length = Disks.read(files, SegmentNames.segment(segment.id())).length;
             assertTrue(
@@ -148,7 +153,7 @@ final class RecoveryDrill {
                 Disks.delete(files, hint);
                 missing++;
             } else {
-                files.flip(hint, dice.below(FileHeader.LENGTH));
+                files.flip(hint, dice.below(dice.of(FileHeader.LENGTH, FileHeader.LENGTH + 20)));
                 damaged.add(hint);
             }
         }

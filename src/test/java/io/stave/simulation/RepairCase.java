@@ -258,21 +258,24 @@ final class RepairCase {
     }
 
     private void compare(long[] found, ExpectedRepair expected) {
-        List<Integer> wrong = differences(found, expected);
         for (String segment : damaged.lost.keySet()) {
-            if (!wrong.isEmpty() && damaged.mayBeCut(segment) && !isCertified(segment)) {
+            if (damaged.mayBeCut(segment) && !isCertified(segment)) {
                 Set<Stored> cut = cutOff(segment);
-                wrong = differences(
-                        found,
-                        expected(record ->
-                                isGone(record) || (cut.contains(record) && !supplied.contains(record.sequence()))));
+                Predicate<Stored> isCut = record -> cut.contains(record) && !supplied.contains(record.sequence());
+                if (differences(found, expected(isCut.or(this::isGone))).isEmpty()) {
+                    return;
+                }
             }
         }
-        assertEquals(
-                List.of(),
-                wrong,
-                () -> "the versions are " + Arrays.toString(found) + ", expected " + Arrays.toString(expected.versions)
-                        + ", and were " + Arrays.toString(side.versions));
+        for (int key : differences(found, expected)) {
+            throw new AssertionError("key " + key + " has version " + found[key] + ", expected "
+                    + expected.versions[key] + ". Its records: "
+                    + damaged.all()
+                            .filter(record -> record.appliesTo(key))
+                            .map(record -> record.kind() + " " + record.sequence() + " in " + record.file()
+                                    + (damaged.isLost(record) ? " (lost)" : ""))
+                            .toList());
+        }
     }
 
     private List<Integer> differences(long[] found, ExpectedRepair expected) {
@@ -285,11 +288,13 @@ final class RepairCase {
     private boolean isPermitted(int key, long version, ExpectedRepair expected) {
         boolean hasLostRecord = damaged.allLost()
                 .anyMatch(lost -> isGone(lost)
-                        && lost.record().first() <= key
-                        && key < lost.record().end()
+                        && lost.appliesTo(key)
                         && (offered.contains(lost.sequence()) || lost.kind() == RecordKind.DROP));
         if (hasLostRecord && (version == 0 || version == side.versions[key] || version > expected.versions[key])) {
             return true; // another file has had that record
+        }
+        if (side.drops && damaged.lostManifest && version == 0 && expected.versions[key] != side.versions[key]) {
+            return true; // MERGED may list a drop that hides the older value
         }
         boolean mayBeMerged = plans.stream()
                 .anyMatch(plan -> plan.rebuild() != null

@@ -64,6 +64,9 @@ final class SideStore implements AutoCloseable {
     boolean drops;
     boolean blobs;
 
+    /** Whether the drill has stopped the store, whose close may then throw. */
+    boolean failed;
+
     private final Simulation run;
     private final Dice dice;
     private final Map<Long, byte[]> values = new HashMap<>();
@@ -111,7 +114,11 @@ final class SideStore implements AutoCloseable {
             try {
                 open.close();
             } catch (StaveException e) {
-                run.ledger.failed(Check.NO_EXCEPTION, process.isDead() ? "a killed process" : null, "a close", e);
+                run.ledger.failed(
+                        Check.NO_EXCEPTION,
+                        process.isDead() || failed ? "a killed or stopped store" : null,
+                        "a close",
+                        e);
             }
             run.ledger.make(Check.LEAKS, () -> assertEquals(List.of(), process.held(), "after a drill"));
         }

@@ -91,10 +91,25 @@ public final class BackupCreateCommand extends TargetCommand {
             RunningStore source = RunningStore.of(files);
             try (Repository repository = open(true)) {
                 progress.begin("making a backup in " + repository);
-                return StoreBackup.create(repository, source, kept, progress::at, this::warn);
+                boolean first = repository.list().isEmpty();
+                NewBackup created = StoreBackup.create(repository, source, kept, progress::at, this::warn);
+                // Only once, since a scheduler may mail every warning.
+                if (first && directory != null && isSameFileSystem(path, directory)) {
+                    progress.close();
+                    warn("the backups are on the store's file system, so one failed or full disk affects both");
+                }
+                return created;
             }
         } catch (IllegalArgumentException e) {
             throw usage(e.getMessage());
+        }
+    }
+
+    private static boolean isSameFileSystem(Path one, Path other) {
+        try {
+            return Files.getFileStore(one).equals(Files.getFileStore(other));
+        } catch (IOException e) {
+            return false; // some containers do not list their mounts
         }
     }
 

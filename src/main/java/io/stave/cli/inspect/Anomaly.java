@@ -87,6 +87,10 @@ public record Anomaly(
         }
     }
 
+    boolean isMissing(String name) {
+        return file.equals(name) && actual.equals(NO_FILE);
+    }
+
     /** Returns the file, and the offset unless the file is missing. */
     public String location() {
         return actual.equals(NO_FILE) ? file : file + " at offset " + Units.count(offset);

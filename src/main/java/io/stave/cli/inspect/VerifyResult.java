@@ -221,8 +221,10 @@ public record VerifyResult(
         if (checked.verified() == null) {
             return hint;
         }
-        String segment =
-                checked.verified() ? style.good(style.tick() + " valid") : style.bad(style.cross() + " damaged");
+        boolean missing = anomalies.stream().anyMatch(found -> found.isMissing(checked.file()));
+        String segment = checked.verified()
+                ? style.good(style.tick() + " valid")
+                : style.bad(style.cross() + (missing ? " missing" : " damaged"));
         return hint.isEmpty() ? segment : segment + ", " + hint;
     }
 

@@ -31,7 +31,7 @@ final class LostPuts {
     private final StoreDirectory directory;
     private final Long2ObjectHashMap<Lost> bySequence = new Long2ObjectHashMap<>();
 
-    /** Without a MANIFEST, only a segment's own file shows whether it is compressed. */
+    /** Without a MANIFEST, only a segment's header shows whether it is compressed. */
     private final boolean rebuilt;
 
     LostPuts(StoreDirectory directory, RepairPlan plan) {
@@ -65,13 +65,11 @@ final class LostPuts {
             return Match.OTHER;
         }
         String name = SegmentNames.segment(lost.segment.id());
-        if (candidate.compressed()
-                || lost.segment.compression().isCompressed()
-                || (rebuilt && !directory.exists(name))) {
+        if (candidate.compressed() || lost.segment.compression().isCompressed()) {
             return Match.POSSIBLE; // a merge may have encoded the value differently
         }
         if (lost.record.length() != candidate.length()) {
-            return Match.OTHER;
+            return rebuilt && SegmentCopies.header(directory, name) == null ? Match.POSSIBLE : Match.OTHER;
         }
         ByteBuffer remains = ByteBuffer.allocate(candidate.length()).order(ByteOrder.LITTLE_ENDIAN);
         try (ReadableFile file = directory.open(name)) {

@@ -103,7 +103,7 @@ final class SegmentCopies {
         }
     }
 
-    private static @Nullable ByteBuffer header(StoreDirectory directory, String name) throws IOException {
+    static @Nullable ByteBuffer header(StoreDirectory directory, String name) throws IOException {
         try (ReadableFile file = directory.open(name)) {
             return FileHeader.read(file, SegmentHeader.MAGIC, SegmentHeader.VERSION);
         } catch (CorruptionException | NoSuchFileException e) {

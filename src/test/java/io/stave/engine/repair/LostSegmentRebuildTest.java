@@ -1,0 +1,93 @@
+package io.stave.engine.repair;
+
+import static io.stave.engine.support.TestSettings.INLINE;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.MergePolicy;
+import io.stave.Options;
+import io.stave.Stave;
+import io.stave.engine.Engine;
+import io.stave.engine.StoreInternals;
+import io.stave.engine.format.hint.HintFile;
+import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.model.Keys;
+import io.stave.engine.model.SimulatedProcess;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** A store that has lost its MANIFEST together with a segment, or with a part of one. */
+class LostSegmentRebuildTest {
+
+    private static final Options OPTIONS = Options.defaults().mergePolicy(MergePolicy.manual());
+
+    private final SimulatedDirectory disk = new SimulatedDirectory();
+    private final SimulatedDirectory quarantine = new SimulatedDirectory();
+
+    private static void put(SimulatedDirectory files, int key) {
+        try (Stave store = Engine.open(new SimulatedProcess(files), OPTIONS, INLINE)) {
+            store.put(Keys.key(0), new byte[10]);
+            store.put(Keys.key(key), Keys.value(key, 100));
+        }
+    }
+
+    @Test
+    void backupFromBeforeAMergeReplacesItsOverwrittenOutput() throws IOException {
+        put(disk, 1);
+        put(disk, 2);
+        SimulatedDirectory backup = new SimulatedDirectory();
+        String output;
+        try (Stave store = Engine.open(new SimulatedProcess(disk), OPTIONS, INLINE)) {
+            StoreInternals.checkpoint(store, backup);
+            output = SegmentNames.segment(store.merge().outputs().get(0));
+        }
+        disk.damage(output, Keys.value(3, disk.content(output).length));
+        disk.delete(output.replace(".seg", ".hint"));
+        disk.delete(ManifestFile.NAME);
+
+        RepairPlan alone = SimulatedRepair.plan(disk);
+        assertEquals(1, alone.rebuild().missingSegments());
+        assertTrue(alone.hasLosses());
+
+        SimulatedRepair.run(disk, quarantine, List.of(new Generation("backup", backup)), plan -> {});
+        try (Stave store = Engine.open(new SimulatedProcess(disk), OPTIONS, INLINE)) {
+            assertArrayEquals(Keys.value(1, 100), store.get(Keys.key(1)));
+        }
+    }
+
+    @Test
+    void lostLastRecordThatTheHintNamesIsNoMissingSegment() throws IOException {
+        put(disk, 1);
+        put(disk, 2);
+        String first = SegmentNames.segment(1);
+        disk.damage(first, Arrays.copyOf(disk.content(first), 150));
+        disk.delete(ManifestFile.NAME);
+
+        RepairPlan plan = SimulatedRepair.run(disk, quarantine);
+
+        assertEquals(1, plan.losses().keys());
+        assertEquals(0, plan.rebuild().missingSegments());
+    }
+
+    @Test
+    void hintOfAMissingInheritedSegmentIsKept() throws IOException {
+        SimulatedDirectory origin = new SimulatedDirectory();
+        put(origin, 1);
+        try (Stave store = Engine.open(new SimulatedProcess(origin), OPTIONS, INLINE)) {
+            StoreInternals.checkpoint(store, disk);
+        }
+        put(disk, 2);
+        byte[] hint = disk.content(HintFile.name(1));
+        disk.delete(SegmentNames.segment(1));
+        disk.delete(ManifestFile.NAME);
+
+        SimulatedRepair.run(disk, quarantine);
+
+        assertArrayEquals(hint, quarantine.content(HintFile.name(1)));
+    }
+}
