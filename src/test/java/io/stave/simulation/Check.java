@@ -21,6 +21,8 @@ enum Check {
     CURSOR(99),
     /** A handle reads its start and its own writes, and conflicts only if it must. */
     HANDLE(99),
+    /** A function sees pending writes, and runs again exactly if a write has changed what it has read. */
+    CONFLICT(99),
     /** An acknowledged chunk survives. */
     UPLOAD(99),
     /** A count equals a scan. */
@@ -38,6 +40,8 @@ enum Check {
     REFRESH(50),
     /** A follower has to start again only after a fault, or without retention. */
     CHANGES_KEPT(30),
+    /** Merges keep deletes for the feed during its retention, and drop them afterwards. */
+    RETENTION(99),
     FEED_OF_PUTS(99),
     /** Readers and followers reach the last write of an idle store. */
     CATCH_UP(30),

@@ -11,8 +11,10 @@ import io.stave.CheckpointOptions;
 import io.stave.CheckpointReport;
 import io.stave.CorruptionException;
 import io.stave.Stave;
+import io.stave.StoreClosedException;
 import io.stave.StoreIOException;
 import io.stave.WriteOptions;
+import io.stave.engine.StoreInternals;
 import io.stave.engine.backup.SimulatedRestore;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Fault;
@@ -24,6 +26,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -60,7 +63,14 @@ final class CheckpointDrill {
                     side.store().merge();
                 }
                 run.ledger.make(Check.CHECKPOINT_UPDATE, () -> {
-                    dice.<Runnable>of(drill::fail, drill::crash, drill::damageBoth, drill::useWrongDirectory, () -> {})
+                    dice.<Runnable>of(
+                                    drill::fail,
+                                    drill::crash,
+                                    drill::damageBoth,
+                                    drill::damageUnnoticed,
+                                    drill::closeMeanwhile,
+                                    drill::useWrongDirectory,
+                                    () -> {})
                             .run();
                     drill.update();
                 });
@@ -170,10 +180,7 @@ final class CheckpointDrill {
         side.put(key, value, WriteOptions.defaults());
         update();
         run.idle(Duration.ofSeconds(2));
-        String file = dataFiles(side.files).stream()
-                .filter(name -> Disks.indexOf(side.files, name, value) >= 0)
-                .findAny()
-                .orElseThrow();
+        String file = holder(value);
         int offset = Disks.indexOf(side.files, file, value);
         run.log("damage " + file + " in the store and its checkpoint");
         side.files.flip(file, offset);
@@ -199,6 +206,57 @@ final class CheckpointDrill {
         }
         saved = side.versions.clone();
         side.assertHolds(target, saved);
+    }
+
+    /** A checkpoint that verifies finds damage that no read has met. */
+    private void damageUnnoticed() {
+        int key = side.anyKey();
+        byte[] value = Keys.value(dice.below(1 << 30), dice.of(100, SideStore.BLOB_THRESHOLD + 1));
+        side.put(key, value, WriteOptions.defaults());
+        side.checkpoint();
+        run.idle(Duration.ofSeconds(2));
+        String file = holder(value);
+        run.log("damage " + file);
+        side.files.flip(file, Disks.indexOf(side.files, file, value));
+        SimulatedDirectory fresh = new SimulatedDirectory();
+        Runnable checkpoint = dice.oneIn(2)
+                ? () -> side.checkpoint(run.host.access(fresh), anyOptions().verify(true))
+                : () -> StoreInternals.serverCheckpoint(side.store(), run.host.access(fresh), true);
+        assertEquals(
+                file, assertThrows(CorruptionException.class, checkpoint::run).file());
+        assertEquals(List.of(), dataFiles(fresh));
+        assertTrue(side.store().health().describe().contains(file));
+        side.put(key, 100);
+        side.store().merge();
+    }
+
+    /** A close does not wait until a checkpoint has copied everything. */
+    private void closeMeanwhile() {
+        SimulatedDirectory fresh = new SimulatedDirectory();
+        ProcessDirectory process = run.host.access(fresh);
+        process.beforeSegmentSync =
+                () -> run.scheduler.sleep(Duration.ofSeconds(10).toNanos());
+        long[] state = side.versions.clone();
+        run.log("close the store during a checkpoint");
+        CompletableFuture<CheckpointReport> report = StoreInternals.checkpointAsync(
+                side.store(), process, anyOptions().link(false));
+        run.idle(Duration.ofSeconds(1));
+        long before = run.millis();
+        side.reopen();
+        assertTrue(run.millis() - before < 15_000, "the close has waited for the checkpoint");
+        try {
+            Simulation.join(report);
+            side.assertHolds(fresh, state);
+        } catch (StoreClosedException e) {
+            assertEquals(List.of(), dataFiles(fresh));
+        }
+    }
+
+    private String holder(byte[] value) {
+        return dataFiles(side.files).stream()
+                .filter(name -> Disks.indexOf(side.files, name, value) >= 0)
+                .findAny()
+                .orElseThrow();
     }
 
     /** A directory with other data is refused, and left as it is. */

@@ -146,6 +146,9 @@ class ChecksFailTest {
                     case BLOB_FILES -> () -> withStatsOfTheMainStore("stats", Operation.BLOB_DRILL);
                     case STOPPED_STORE -> () -> withLie("sync", (store, in, truth) -> null, Operation.STOP_DRILL);
                     case DROP_COST -> () -> withStatsOfTheMainStore("stats", Operation.DROP_DRILL);
+                    case CONFLICT ->
+                        () -> withLie("runInTransaction", (store, in, truth) -> null, Operation.CONFLICT_DRILL);
+                    case RETENTION -> () -> withStatsOfTheMainStore("stats", Operation.RETENTION_DRILL);
                     case LAST_COPY -> this::loseTheBackupsFiles;
                     case STRAY_FILE -> this::hideAStrayFile;
                     case FOREIGN_FILE ->

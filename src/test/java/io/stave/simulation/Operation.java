@@ -107,6 +107,8 @@ enum Operation {
     WRITE_DRILL(1, WriteDrill::run),
     STOP_DRILL(1, StopDrill::run),
     DROP_DRILL(2, DropDrill::run),
+    CONFLICT_DRILL(2, ConflictDrill::run),
+    RETENTION_DRILL(1, RetentionDrill::run),
     BLOB_DRILL(1, BlobDrill::run),
     DAMAGE_DRILL(3, DamageDrill::run),
     BACKUP_DRILL(1, BackupDrill::run);

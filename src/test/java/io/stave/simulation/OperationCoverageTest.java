@@ -60,7 +60,7 @@ class OperationCoverageTest {
             "Stave.transaction",
             "does not touch the store",
             "Batch.store Batch.count Batch.conditions Batch.bytes Batch.isEmpty Batch.clear Changes.storeId"
-                    + " BlobReader.inBlob BlobReader.write BlobReader.truncate",
+                    + " BlobReader.write BlobReader.truncate",
             "adapts an operation that the simulation calls to an interface of the JDK",
             "BlobReader.stream BlobReader.transferTo Range.Cursor.iterator"
                     + " Snapshot.Cursor.iterator Snapshot.Cursor.stream",
@@ -74,9 +74,7 @@ class OperationCoverageTest {
             "Options.keydir", "Chronicle Map has threads and files of its own",
             "Options.cacheName",
                     "simulated processes share a JVM, and so would share a cache; CachedRecordsTest has it",
-            "Options.batchBytes", "can only be raised above what a run ever writes",
-            "Options.recoveryProgress", "only observes an open",
-            "MergePolicy.within", "depends on the time zone, so a seed would not repeat elsewhere");
+            "Options.batchBytes", "can only be raised above what a run ever writes");
 
     @Test
     void everyOperationIsSimulatedOrExempt() {

@@ -268,7 +268,7 @@ final class ProcessDirectory implements StoreDirectory {
         @Override
         public void force() throws IOException {
             enter(Call.FORCE, name(), 0);
-            if (name().endsWith(".seg")) {
+            if (name().contains(".seg")) {
                 beforeSegmentSync.run();
             }
             file.force();

@@ -23,24 +23,32 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** One case of a {@link RepairDrill}: damages a copy of its store, repairs that, and compares it with the expected. */
 final class RepairCase {
+
+    /** The content of the files that an earlier repair has left in the quarantine. */
+    private static final byte[] EARLIER = {1, 2, 3};
 
     private final Simulation run;
     private final Dice dice;
     private final RepairDrill drill;
     private final SideStore side;
     private final DamagedFiles damaged;
-    private final SimulatedDirectory quarantine = new SimulatedDirectory();
+    private SimulatedDirectory quarantine = new SimulatedDirectory();
 
     private final List<Generation> backups = new ArrayList<>();
     private boolean spares;
+
+    /** Whether a backup lacks its MANIFEST or is of the store that this one was restored from. */
+    private boolean unproven;
 
     /** The sequences of which a backup or a spare segment has an intact record that the repair must take. */
     private final Set<Long> supplied = new HashSet<>();
@@ -74,15 +82,15 @@ final class RepairCase {
         SimulatedDirectory repaired = salvages ? salvage(before) : repair(before);
         RepairPlan plan = plans.get(0);
         RepairFindings findings = new RepairFindings(drill, damaged, plan);
-        if (plans.size() == 1 && !salvages) {
-            run.ledger.make(Check.REPAIR_REPORT, () -> findings.keepsEvidence(repaired, quarantine, spares));
+        if (!salvages) {
+            SimulatedDirectory kept = quarantine.afterCrash(CrashState.syncedOnly());
+            run.ledger.make(Check.REPAIR_REPORT, () -> findings.keepsEvidence(repaired, kept, plans.size() > 1));
         }
         long[] found = open(repaired);
         ExpectedRepair expected = expected(this::isGone);
         run.ledger.make(Check.EXACT_REPAIR, () -> compare(found, expected));
         run.ledger.make(Check.REPAIR_REPORT, () -> {
-            findings.reportsLosses(
-                    expected, found, !spares && backups.isEmpty(), offered.equals(supplied) && !drill.restored);
+            findings.reportsLosses(expected, found, !spares && backups.isEmpty(), !unproven && !drill.restored);
             if (!spares && backups.isEmpty()) {
                 findings.locatesDamage();
             }
@@ -161,6 +169,7 @@ final class RepairCase {
         if (proven) {
             supplied.add(record.sequence());
         }
+        unproven |= !proven;
     }
 
     // ---- the repair
@@ -185,15 +194,23 @@ final class RepairCase {
         if (dice.oneIn(2)) {
             quarantine.refuseLinks();
         }
-        if (dice.oneIn(3)) { // from an earlier repair
-            damaged.lost.keySet().forEach(name -> quarantine.damage(name, RepairFindings.EARLIER));
+        List<String> earlier = dice.oneIn(3) ? List.copyOf(damaged.lost.keySet()) : List.of();
+        for (String name : earlier) {
+            Stream.of(name, name + ".1").forEach(taken -> quarantine.damage(taken, EARLIER));
         }
         SimulatedDirectory files = found;
-        if (dice.oneIn(5)) {
-            repair(files, dice.upTo(100));
+        if (dice.oneIn(3)) {
+            repair(files, dice.below(dice.of(40, 120)));
             files = files.afterCrash(CrashState.random(dice.seed()));
+            quarantine = quarantine.afterCrash(CrashState.syncedOnly());
         }
         repair(files, Long.MAX_VALUE);
+        run.ledger.make(
+                Check.REPAIR_REPORT,
+                () -> assertEquals(
+                        2L * earlier.size(),
+                        Collections.frequency(Disks.contents(quarantine).values(), ByteBuffer.wrap(EARLIER)),
+                        "files of an earlier repair"));
         return files.afterCrash(dice.of(CrashState.syncedOnly(), CrashState.everything()));
     }
 

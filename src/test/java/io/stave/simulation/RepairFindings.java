@@ -19,9 +19,6 @@ import java.util.stream.Stream;
 /** Compares what the repair of a {@link RepairCase} reports with what was done to the files: no less, and no more. */
 final class RepairFindings {
 
-    /** The content of the files that an earlier repair has left in the quarantine. */
-    static final byte[] EARLIER = {1, 2, 3};
-
     private final RepairDrill drill;
     private final DamagedFiles damaged;
     private final RepairPlan plan;
@@ -37,7 +34,7 @@ final class RepairFindings {
     }
 
     /** Whatever leaves the store is in the quarantine, and nothing that the MANIFEST does not list stays. */
-    void keepsEvidence(SimulatedDirectory repaired, SimulatedDirectory quarantine, boolean spares) {
+    void keepsEvidence(SimulatedDirectory repaired, SimulatedDirectory quarantine, boolean interrupted) {
         List<byte[]> kept = Disks.list(quarantine, "").stream()
                 .map(name -> Disks.read(quarantine, name))
                 .toList();
@@ -51,6 +48,9 @@ final class RepairFindings {
                             && damaged.lost.containsKey(name.replace(".hint", ".seg"))
                             && !repaired.has(name));
             assertTrue(!needed || kept.stream().anyMatch(copy -> Arrays.equals(copy, content)), name + " is not kept");
+        }
+        if (interrupted) {
+            return; // the next open deletes or reports what is left
         }
         for (String name : plan.changesSegments() ? Disks.list(quarantine, ".seg") : List.<String>of()) {
             assertTrue(

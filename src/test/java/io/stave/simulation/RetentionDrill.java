@@ -1,0 +1,82 @@
+package io.stave.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Change;
+import io.stave.Changes;
+import io.stave.ChangesLostException;
+import io.stave.Stave;
+import java.time.Duration;
+import java.util.stream.IntStream;
+
+/** Merges keep deletes for the change feed as long as the options say, and no longer. */
+final class RetentionDrill {
+
+    private static final int KEYS = 20;
+
+    private RetentionDrill() {}
+
+    static void run(Simulation run, Dice dice) {
+        try (SideStore side = new SideStore(run, dice, KEYS)) {
+            boolean chosen = dice.oneIn(2);
+            boolean followed = dice.oneIn(2);
+            Duration period = chosen ? Duration.ofHours(2) : Duration.ofDays(1);
+            side.options = chosen ? side.options.keepChanges(period) : side.options;
+            side.open();
+            side.putAll(100);
+            long start = side.versions[KEYS - 1];
+            if (followed) {
+                side.store().changes(new byte[0]).after(start).close();
+            }
+            int deletes = 1 + dice.below(KEYS / 2);
+            if (dice.oneIn(3)) {
+                side.drop(0, deletes);
+            } else {
+                IntStream.range(0, deletes).forEach(side::delete);
+            }
+            run.idle(Duration.ofSeconds(2));
+            for (int quarter = 0; quarter < 7; quarter++) {
+                if (dice.oneIn(3)) {
+                    side.reopen();
+                }
+                side.put(KEYS - 1, 100);
+                side.store().merge();
+                boolean kept = (chosen || followed) && quarter < 4;
+                if (kept || quarter == 6 || !(chosen || followed)) {
+                    run.log("after " + quarter + " quarters of " + period);
+                    run.ledger.make(Check.RETENTION, () -> check(side, start, kept ? deletes : -1, followed));
+                }
+                run.scheduler.shiftClock(period.toMillis() / 4);
+                if (!kept && !(chosen || followed)) {
+                    break;
+                }
+            }
+            side.check();
+        }
+    }
+
+    /** Reading the feed extends the default retention, but not for the deletes that it has already. */
+    private static void check(SideStore side, long start, int deletes, boolean follows) {
+        Stave store = side.store();
+        assertEquals(deletes > 0, store.stats().space().tombstoneBytes() > 0, "tombstones are kept");
+        if (deletes < 0) {
+            assertTrue(store.changes(new byte[0]).since() > start);
+            assertThrows(ChangesLostException.class, () -> countDeletes(store, start));
+        } else if (follows) {
+            assertEquals(deletes, countDeletes(store, start));
+        }
+    }
+
+    private static int countDeletes(Stave store, long start) {
+        store.sync();
+        int deletes = 0;
+        try (Changes.Cursor cursor = store.changes(new byte[0]).after(start)) {
+            for (Change change; (change = cursor.next(Duration.ZERO)) != null; ) {
+                deletes += change.deleted() ? 1 : 0;
+            }
+        }
+        return deletes;
+    }
+}
