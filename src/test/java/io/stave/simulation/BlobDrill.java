@@ -20,6 +20,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** Streams and uploads values, and knows after each call which blob files must exist. */
@@ -95,6 +96,14 @@ final class BlobDrill {
         Class<? extends RuntimeException> afterwards = IllegalStateException.class;
         switch (dice.below(5)) {
             case 0 -> writer.close();
+            case 2 -> {
+                long replaced = side.put(key, 10);
+                // The condition holds when the commit begins, and fails by the time that the blob is complete.
+                CompletableFuture<?> other = run.scheduler.start(() -> side.put(key, 20));
+                long version = writer.commitIf(replaced);
+                Simulation.join(other);
+                assertTrue(version < side.versions[key], "the condition has missed a put");
+            }
             case 1 -> {
                 side.close();
                 assertEquals(before, blobFiles(), "a close leaves the file of an open writer");

@@ -3,6 +3,7 @@ package io.stave.simulation;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.stave.CheckpointOptions;
 import io.stave.Durability;
 import io.stave.MergePolicy;
 import io.stave.Options;
@@ -10,6 +11,7 @@ import io.stave.ReadOnlyStave;
 import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.engine.Engine;
+import io.stave.engine.StoreInternals;
 import io.stave.engine.io.PageCache;
 import io.stave.engine.io.SimulatedDirectory;
 import java.nio.ByteBuffer;
@@ -27,14 +29,12 @@ final class Burst {
     private Burst() {}
 
     static void run(Simulation run, Dice dice) {
-        if (run.hasReached(Milestone.BURST)) {
-            return; // one takes as long as a whole run
-        }
         run.reach(Milestone.BURST);
         int puts = (PageCache.BLOCK + dice.below(2 * PageCache.BLOCK)) / VALUE_LENGTH;
         int syncAfter = dice.of(puts, dice.below(puts));
         run.log("put " + puts + " values into a new store");
         SimulatedDirectory files = new SimulatedDirectory();
+        SimulatedDirectory checkpoint = new SimulatedDirectory();
         ProcessDirectory process = run.host.access(files);
         Options options = Configuration.plainOptions()
                 .segmentLength(dice.of(2, 3, 8) * PageCache.BLOCK)
@@ -47,7 +47,12 @@ final class Burst {
                     store.sync();
                 }
             }
-            if (dice.oneIn(3)) {
+            if (dice.oneIn(3)) { // a copy of this length takes several pieces
+                StoreInternals.checkpoint(
+                        store,
+                        run.host.access(checkpoint),
+                        CheckpointOptions.defaults().link(false));
+            } else if (dice.oneIn(2)) {
                 process.dieAfter(0);
             }
         } catch (StaveException e) {
@@ -56,7 +61,7 @@ final class Burst {
         run.ledger.make(Check.LEAKS, () -> assertEquals(List.of(), process.held(), "after a burst"));
         run.idle(Duration.ofMillis(100));
         run.ledger.make(Check.BURST, () -> {
-            try (ReadOnlyStave copy = run.host.openReadOnly(files)) {
+            try (ReadOnlyStave copy = run.host.openReadOnly(checkpoint.has("MANIFEST") ? checkpoint : files)) {
                 for (int i = 0; i < puts; i++) {
                     assertArrayEquals(value(i), copy.get(key(i)), "put " + i);
                 }

@@ -147,14 +147,14 @@ final class CheckpointDrill {
     /** What an interrupted checkpoint leaves is an intact state, or is refused. It never looks like an empty store. */
     private void crash() {
         ProcessDirectory process = run.host.access(target);
-        process.dieAfter(dice.upTo(100));
+        process.dieSoon(dice, 100);
         run.log("interrupt the update");
         try {
             side.checkpoint(process, anyOptions());
         } catch (StoreIOException e) {
             assertTrue(process.isDead(), e::toString);
         }
-        target = target.afterCrash(CrashState.random(dice.seed()));
+        target = target.afterCrash(Disks.anyCrash(target, dice));
         SimulatedDirectory copy = target.afterCrash(CrashState.everything());
         if (copy.has("MANIFEST")) {
             try (Stave store = side.open(copy)) {

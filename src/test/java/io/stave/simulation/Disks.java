@@ -5,6 +5,7 @@ import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.CrashState;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.WritableFile;
@@ -59,6 +60,17 @@ final class Disks {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** What a power cut keeps of the unsynced operations. A missing fsync shows best if only the last survives. */
+    static CrashState anyCrash(SimulatedDirectory disk, Dice dice) {
+        int unsynced = Math.max(1, disk.unsynced().size());
+        return dice.of(
+                CrashState.syncedOnly(),
+                CrashState.random(dice.seed()),
+                CrashState.random(dice.seed()),
+                CrashState.only(unsynced - 1),
+                CrashState.without(dice.below(unsynced)));
     }
 
     static boolean isSealed(SimulatedDirectory disk, String segment) {

@@ -133,10 +133,9 @@ final class Host implements StoreListener {
     // ---- faults
 
     void crashSoon(Dice dice, boolean powerCut) {
-        int calls = dice.upTo(300) - 1;
-        run.log((powerCut ? "cut the power" : "kill the process") + " after " + calls + " file operations");
+        run.log((powerCut ? "cut the power" : "kill the process") + " soon");
         powerFails |= powerCut;
-        process.dieAfter(calls);
+        process.dieSoon(dice, 300);
     }
 
     void crowd(Dice dice) {
@@ -315,8 +314,7 @@ final class Host implements StoreListener {
         limit.check();
         // A failed fsync leaves pages that look clean, until the machine restarts.
         if ((powerFails && process.isDead()) || disk.failures() > 0) {
-            CrashState state =
-                    dice.of(CrashState.syncedOnly(), CrashState.random(dice.seed()), CrashState.random(dice.seed()));
+            CrashState state = Disks.anyCrash(disk, dice);
             run.log("the machine restarts, and keeps of the unsynced file operations:  " + state);
             run.reader.close();
             disk = disk.afterCrash(state);

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.MergeReport;
 import io.stave.Stave;
+import io.stave.StaveException;
+import io.stave.engine.Engine;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
@@ -42,11 +44,8 @@ final class InterruptedMergeDrill {
             InterruptedMergeDrill drill = new InterruptedMergeDrill(run, dice, side);
             drill.merge();
             for (int i = 0; i < CASES; i++) {
-                if (dice.oneIn(2)) {
-                    drill.beforeTheCommit();
-                } else {
-                    drill.afterTheCommit();
-                }
+                dice.<Runnable>of(drill::beforeTheCommit, drill::afterTheCommit, drill::cutPower)
+                        .run();
             }
         }
     }
@@ -92,6 +91,33 @@ final class InterruptedMergeDrill {
                     .toList();
             assertEquals(sequences.size(), Set.copyOf(sequences).size(), "a record stays twice");
         });
+    }
+
+    /** No input is deleted before MERGED is durable, even if the next open is interrupted too. */
+    private void cutPower() {
+        SimulatedDirectory files = before;
+        for (int open = 0; open < 2 && (open == 0 || dice.oneIn(2)); open++) {
+            files = files.afterCrash(CrashState.everything());
+            ProcessDirectory process = run.host.access(files);
+            if (open > 0) {
+                process.dieSoon(dice, 60);
+            }
+            try (Stave store = Engine.open(process, side.options, side.settings)) {
+                if (open == 0) {
+                    process.dieAfterCommit(dice.upTo(8), dice.of(0, 0, 2));
+                    store.merge();
+                }
+            } catch (StaveException e) {
+                run.ledger.failed(Check.NO_EXCEPTION, process.isDead() ? "a killed process" : null, "a merge", e);
+            }
+            CrashState state = Disks.anyCrash(files, dice);
+            run.log("cut the power during " + (open == 0 ? "a merge: " : "an open: ") + state);
+            files = files.afterCrash(state);
+        }
+        SimulatedDirectory left = files;
+        run.ledger.make(Check.SURVIVORS, () -> side.assertHolds(left, side.versions));
+        repair(left);
+        run.ledger.make(Check.EXACT_REPAIR, () -> side.assertHolds(left, side.versions));
     }
 
     /** Some inputs are deleted, with the tombstones in them, and no file lists the new segments. */

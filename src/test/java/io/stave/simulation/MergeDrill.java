@@ -83,6 +83,11 @@ final class MergeDrill implements StoreListener {
                 .filter(id -> dice.oneIn(12) && bytes(records, id, side::isLive) > 0)
                 .toList();
         unreadable.forEach(id -> side.process().unreadable.add(SegmentNames.segment(id)));
+        List<String> hints = Disks.list(side.files, ".hint");
+        boolean damagesHint = !hints.isEmpty() && dice.oneIn(3);
+        if (damagesHint) {
+            run.repairs.flip(side.files, dice.among(hints), dice);
+        }
         heard.clear();
         run.log("merge " + (all ? "all" : chosen) + ", but cannot read " + unreadable);
         MergeReport report = all ? store.merge() : store.merge(chosen);
@@ -105,6 +110,7 @@ final class MergeDrill implements StoreListener {
             });
         }
         side.check();
+        run.ledger.make(Check.SURVIVORS, () -> side.assertHolds(side.copy(), side.versions));
     }
 
     private static long bytes(List<Stored> records, long segment, Predicate<Stored> counted) {

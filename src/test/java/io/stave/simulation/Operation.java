@@ -58,7 +58,6 @@ enum Operation {
     COMMANDS(2, 1, (run, dice) -> Inspectors.check(run)),
 
     OPERATOR(4, 1, Operator::useCheckpoint),
-    BURST(1, 1, Burst::run),
     SYNC(30, 2, (run, dice) -> run.promises.sync()),
     INTERVAL(30, 2, (run, dice) -> run.promises.interval(dice)),
     MERGE(50, 3, (run, dice) -> run.promises.mergeAll(dice)),
@@ -109,6 +108,8 @@ enum Operation {
     DROP_DRILL(2, DropDrill::run),
     CONFLICT_DRILL(2, ConflictDrill::run),
     RETENTION_DRILL(1, RetentionDrill::run),
+    BURST(1, Burst::run),
+    TORN_LOG_DRILL(2, TornLogDrill::run),
     BLOB_DRILL(1, BlobDrill::run),
     DAMAGE_DRILL(3, DamageDrill::run),
     BACKUP_DRILL(1, BackupDrill::run);

@@ -43,6 +43,7 @@ final class PolicyDrill {
                             drill::limits,
                             drill::limits,
                             drill::window,
+                            drill::deleteAll,
                             drill::unreadable,
                             drill::shortProcesses)
                     .run();
@@ -162,6 +163,23 @@ final class PolicyDrill {
             run.idle(Duration.ofSeconds(2));
             assertFalse(side.files.has(name), name + " stays");
         });
+    }
+
+    /** Tombstones go too, once the values that they shadow are gone. */
+    private void deleteAll() {
+        open(MergePolicy.automatic());
+        side.putAll(100);
+        for (int round = 0; round < 5; round++) {
+            side.putAll(1);
+            IntStream.range(0, KEYS).forEach(side::delete);
+            run.idle(Duration.ofSeconds(dice.of(0, 2)));
+        }
+        side.checkpoint(); // seals the log
+        run.idle(SETTLE);
+        Stats.Space space = side.store().stats().space();
+        run.ledger.make(
+                Check.MERGE_POLICY,
+                () -> assertTrue(space.diskBytes() <= 2 * SideStore.SEGMENT_LENGTH, space::toString));
     }
 
     /** Each ends before its background work does, so now and then an open must do that. */

@@ -43,13 +43,13 @@ final class PreservedBackup {
         try (Stave store = Engine.open(run.host.access(repaired), side.options, side.settings)) {
             if (dice.oneIn(2)) {
                 ProcessDirectory failing = run.host.access(target);
-                failing.dieAfter(dice.upTo(120));
+                failing.dieSoon(dice, 120);
                 try {
                     StoreInternals.checkpoint(store, failing);
                 } catch (StoreIOException e) {
                     run.ledger.failed(Check.NO_EXCEPTION, failing.isDead() ? "a killed process" : null, "an update", e);
                 }
-                target = target.afterCrash(CrashState.random(dice.seed()));
+                target = target.afterCrash(Disks.anyCrash(target, dice));
             }
             StoreInternals.checkpoint(store, run.host.access(target));
             assertNull(StoreInternals.checkpoint(store, run.host.access(target)).preserved(), "preserved twice");

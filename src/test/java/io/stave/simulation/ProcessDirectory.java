@@ -44,6 +44,8 @@ final class ProcessDirectory implements StoreDirectory {
     private final Map<Object, String> open = new IdentityHashMap<>();
     private final SharedSync namesSync = new SharedSync(this::syncNames); // as in a real directory
     private long callsLeft = Long.MAX_VALUE;
+    private int commitsLeft;
+    private long callsAfterCommit;
     private ProcessDirectory root = this;
 
     ProcessDirectory(SimulatedDirectory disk, Hardware hardware) {
@@ -56,7 +58,32 @@ final class ProcessDirectory implements StoreDirectory {
         callsLeft = Math.min(callsLeft, calls);
     }
 
+    /**
+     * The same, counted from one of the next renames or deletions of a MANIFEST, MERGED or segment. A missing fsync
+     * shows only right after these.
+     */
+    void dieAfterCommit(int commits, long calls) {
+        commitsLeft = commits;
+        callsAfterCommit = calls;
+    }
+
+    private void changed(String name) {
+        if ((name.equals("MANIFEST") || name.equals("MERGED") || name.endsWith(".seg")) && --root.commitsLeft == 0) {
+            root.dieAfter(root.callsAfterCommit);
+        }
+    }
+
+    /** In either way. */
+    void dieSoon(Dice dice, int maxCalls) {
+        if (dice.oneIn(2)) {
+            dieAfter(dice.upTo(maxCalls) - 1);
+        } else {
+            dieAfterCommit(dice.upTo(6), dice.of(0, 0, 1, 3));
+        }
+    }
+
     void survive() {
+        commitsLeft = 0;
         callsLeft = isDead() ? 0 : Long.MAX_VALUE;
     }
 
@@ -161,6 +188,7 @@ final class ProcessDirectory implements StoreDirectory {
         disk.rename(from, to);
         hardware.linked(disk, from, null);
         hardware.linked(disk, to, null);
+        changed(to);
     }
 
     @Override
@@ -168,6 +196,9 @@ final class ProcessDirectory implements StoreDirectory {
         enter(Call.DELETE, name, 0);
         boolean deleted = disk.delete(name);
         hardware.linked(disk, name, null);
+        if (deleted) {
+            changed(name);
+        }
         return deleted;
     }
 

@@ -15,6 +15,7 @@ import io.stave.engine.common.Delays;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.CrashState;
 import io.stave.engine.io.FileHeader;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.repair.RepairPlan;
@@ -30,6 +31,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
 /** Opens copies of a closed or killed store to which something was done, and knows what each open must report. */
@@ -66,7 +68,9 @@ final class RecoveryDrill {
                         drill::tearTail,
                         drill::leaveFiles,
                         drill::putBackManifest,
-                        drill::addForeignSegment);
+                        drill::addForeignSegment,
+                        drill::addFilesOfACopy,
+                        drill::addNewerBlob);
                 run.ledger.make(Check.EXACT_RECOVERY, () -> next.accept(side.copy()));
             }
         }
@@ -283,6 +287,42 @@ final class RecoveryDrill {
         run.log("add a segment of another store");
         files.damage(name, Disks.read(other, Disks.list(other, ".seg").get(0)));
         assertRefused(files, name);
+    }
+
+    /** A copy of the store has gone another way. Its segment is refused or kept, since it may be the only one. */
+    private void addFilesOfACopy(SimulatedDirectory files) {
+        SimulatedDirectory other = earlier.afterCrash(CrashState.everything());
+        try (Stave store = side.open(other)) {
+            IntStream.range(0, dice.of(1, 40)).forEach(i -> store.put(side.keys.key(0), new byte[300]));
+        }
+        List<String> added = Disks.list(other, ".seg").stream()
+                .filter(name -> !files.has(name) && !earlier.has(name))
+                .toList();
+        run.log("add " + added + " of a diverged copy");
+        added.forEach(name -> files.damage(name, Disks.read(other, name)));
+        try (Stave store = side.open(files)) {
+            side.assertHolds(store, side.versions);
+            assertEquals(!added.isEmpty(), store.health().describe().contains("not part of the store"));
+        } catch (CorruptionException e) {
+            assertFalse(added.isEmpty(), e::toString);
+        }
+        added.forEach(name -> assertTrue(files.has(name), name));
+    }
+
+    /** It shows that the MANIFEST is stale, as if the segments that refer to it had been lost. */
+    private void addNewerBlob(SimulatedDirectory files) {
+        SimulatedDirectory later = side.copy();
+        for (int i = 0; i < 2; i++) {
+            ProcessDirectory process = run.host.access(later);
+            try (Stave store = Engine.open(process, side.options, side.settings)) {
+                store.put(new byte[1], new byte[SideStore.BLOB_THRESHOLD + 1]);
+            }
+        }
+        List<String> blobs = Disks.list(later, ".blob");
+        String newest = blobs.get(blobs.size() - 1);
+        run.log("add " + newest + " from a later state");
+        files.damage(newest, Disks.read(later, newest));
+        assertRefused(files, "MANIFEST");
     }
 
     private void assertRefused(SimulatedDirectory files, String culprit) {

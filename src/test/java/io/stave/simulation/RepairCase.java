@@ -46,6 +46,7 @@ final class RepairCase {
 
     private final List<Generation> backups = new ArrayList<>();
     private boolean spares;
+    private boolean maySupplyBlobs;
 
     /** Whether a backup lacks its MANIFEST or is of the store that this one was restored from. */
     private boolean unproven;
@@ -98,6 +99,9 @@ final class RepairCase {
         if (!spares && backups.isEmpty() && !salvages) {
             run.ledger.make(Check.REPAIR_WARNINGS, () -> findings.warns(found));
         }
+        if (spares && damaged.lost.isEmpty() && plan.rebuild() != null) {
+            run.ledger.make(Check.REPAIR_REPORT, findings::setsSparesAside);
+        }
         if (drill.ownCheckpoints > 0 && !salvages && plans.size() == 1 && dice.oneIn(3)) {
             PreservedBackup.check(run, dice, side, drill.checkpoints.get(0), repaired, found, plan);
         }
@@ -129,6 +133,12 @@ final class RepairCase {
     }
 
     private void offerBackups() {
+        if (drill.diverged != null && !damaged.lostManifest) {
+            run.log("offer the backup of a diverged copy");
+            side.records(drill.diverged).forEach(record -> offer(record, false));
+            backups.add(new Generation("diverged", run.host.access(drill.diverged)));
+            maySupplyBlobs = true;
+        }
         for (int i = 0; i < drill.checkpoints.size(); i++) {
             DamagedFiles backup = new DamagedFiles(run, dice, side, drill.checkpoints.get(i));
             run.log("offer backup " + i);
@@ -200,11 +210,11 @@ final class RepairCase {
         }
         SimulatedDirectory files = found;
         if (dice.oneIn(3)) {
-            repair(files, dice.below(dice.of(40, 120)));
-            files = files.afterCrash(CrashState.random(dice.seed()));
+            repair(files, true);
+            files = files.afterCrash(Disks.anyCrash(files, dice));
             quarantine = quarantine.afterCrash(CrashState.syncedOnly());
         }
-        repair(files, Long.MAX_VALUE);
+        repair(files, false);
         run.ledger.make(
                 Check.REPAIR_REPORT,
                 () -> assertEquals(
@@ -214,13 +224,15 @@ final class RepairCase {
         return files.afterCrash(dice.of(CrashState.syncedOnly(), CrashState.everything()));
     }
 
-    private void repair(SimulatedDirectory files, long callsUntilCrash) {
+    private void repair(SimulatedDirectory files, boolean crashes) {
         ProcessDirectory process = run.host.access(files);
         try {
             SimulatedRepair.run(process, run.host.access(quarantine), backups, plan -> {
                 plans.add(plan);
                 run.repairs.record(plan);
-                process.dieAfter(callsUntilCrash);
+                if (crashes) {
+                    process.dieSoon(dice, 120);
+                }
             });
         } catch (IOException | StoreIOException e) {
             run.ledger.failed(Check.NO_EXCEPTION, process.isDead() ? "a killed process" : null, "a repair", e);
@@ -312,6 +324,9 @@ final class RepairCase {
         }
         if (side.drops && damaged.lostManifest && version == 0 && expected.versions[key] != side.versions[key]) {
             return true; // MERGED may list a drop that hides the older value
+        }
+        if (maySupplyBlobs && expected.isLost(key) && version == side.versions[key]) {
+            return true;
         }
         boolean mayBeMerged = plans.stream()
                 .anyMatch(plan -> plan.rebuild() != null

@@ -7,6 +7,7 @@ import io.stave.engine.io.SimulatedDirectory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Gives a small store a random history, and then damages and repairs many copies of it. */
 final class RepairDrill {
@@ -24,6 +25,10 @@ final class RepairDrill {
 
     /** The store's directory before each merge. */
     final List<SimulatedDirectory> beforeMerges = new ArrayList<>();
+
+    /** The checkpoint of a copy of the directory, which has used the same versions and names for other writes. */
+    @Nullable
+    SimulatedDirectory diverged;
 
     boolean restored;
     boolean killed;
@@ -62,6 +67,9 @@ final class RepairDrill {
                     restore();
                 }
             }
+            if (diverged == null && dice.oneIn(4)) {
+                diverge();
+            }
             if (merges && dice.oneIn(2)) {
                 merge();
             } else if (dice.oneIn(2)) {
@@ -73,10 +81,28 @@ final class RepairDrill {
         if (killed) {
             side.store().sync();
             run.idle(Duration.ofMillis(dice.of(0, 3000)));
+            if (dice.oneIn(2)) {
+                side.stallSeals();
+                side.blobs = false;
+                side.work(30);
+            }
             side.work(dice.below(3));
             side.kill();
         }
         side.close();
+    }
+
+    private void diverge() {
+        side.close();
+        try (SideStore copy = new SideStore(run, dice, KEYS)) {
+            copy.files = side.copy();
+            copy.options = side.options;
+            copy.blobs = side.blobs;
+            copy.open();
+            copy.work(60);
+            diverged = copy.checkpoint();
+        }
+        side.open();
     }
 
     private void restore() {

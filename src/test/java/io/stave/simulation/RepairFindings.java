@@ -72,9 +72,7 @@ final class RepairFindings {
      */
     void reportsLosses(ExpectedRepair expected, long[] found, boolean alone, boolean certain) {
         boolean lostDrop = damaged.allLost().anyMatch(record -> record.kind() == RecordKind.DROP);
-        // Without the MANIFEST, a hint counts only if its store has written a segment that is still there.
-        boolean unattributed = damaged.lostManifest && drill.restored;
-        if (!mayCut && !lostDrop && !unattributed && (alone || (certain && allNamed))) {
+        if (!mayCut && !lostDrop && !isUnattributed() && (alone || (certain && allNamed))) {
             assertEquals(expected.lostKeys(), plan.losses().keys(), "lost keys");
         }
         boolean differs = !Arrays.equals(found, drill.side.versions);
@@ -101,7 +99,7 @@ final class RepairFindings {
                     damage::toString);
         }
         for (String name : damaged.lost.keySet()) {
-            if (!damaged.mayBeCut(name)) {
+            if (!damaged.mayBeCut(name) && !(isUnattributed() && !damaged.files.has(name))) {
                 Damage damage = plan.damages().stream()
                         .filter(one -> one.file().equals(name))
                         .findAny()
@@ -115,6 +113,11 @@ final class RepairFindings {
                         && !damaged.lostManifest
                         && plan.losses().keys() == 0,
                 plan.isEmpty());
+    }
+
+    /** Without the MANIFEST, a hint counts only if its store has written a segment that is still there. */
+    private boolean isUnattributed() {
+        return damaged.lostManifest && drill.restored;
     }
 
     private void compare(Damage damage, List<Stored> records, List<Stored> lost) {
@@ -146,6 +149,22 @@ final class RepairFindings {
 
     private static Stream<Stored> keyRecords(List<Stored> records) {
         return records.stream().filter(record -> record.kind().scope() == RecordKind.Scope.KEY);
+    }
+
+    /** For a rebuild that has lost no record. */
+    void setsSparesAside() {
+        List<String> leftovers =
+                plan.rebuild().leftovers().stream().map(Rebuild.Leftover::file).toList();
+        for (String name : Disks.list(damaged.files, ".seg")) {
+            boolean hasKeys = keyRecords(DamagedFiles.parse(drill.side, damaged.files, name))
+                    .findAny()
+                    .isPresent();
+            assertTrue(
+                    !hasKeys || damaged.segments.containsKey(name) != leftovers.contains(name),
+                    () -> name + " and the leftovers " + leftovers);
+        }
+        assertEquals(List.of(), plan.damages());
+        assertEquals(List.of(), plan.unconfirmed());
     }
 
     /** For a repair without other files. */
@@ -186,7 +205,12 @@ final class RepairFindings {
         }
         assertTrue(damaged.lost.keySet().containsAll(rebuild.unreadable()), warnings);
         assertEquals(List.of(), rebuild.undecided());
+        long writers = damaged.withData().stream()
+                .map(name -> damaged.listed(name).storeId())
+                .distinct()
+                .count();
         assertTrue(drill.restored || !warnings.contains(" stores, "), warnings);
+        assertTrue(hasList || writers == 1 || !damaged.lost.isEmpty() || warnings.contains(" stores, "), warnings);
     }
 
     /** Whether the next segment is an intact part of the log, and no merge can explain the gap before it. */

@@ -130,6 +130,19 @@ final class SideStore implements AutoCloseable {
         close();
     }
 
+    /** From now on no segment is fsynced or sealed for a minute, so the log grows to several. */
+    void stallSeals() {
+        process.beforeSegmentSync = () -> {
+            for (int i = 0;
+                    i < 60
+                            && !process.isDead()
+                            && Thread.currentThread().getName().equals("stave-seal");
+                    i++) {
+                run.scheduler.sleep(Duration.ofSeconds(1).toNanos());
+            }
+        };
+    }
+
     void reopen() {
         close();
         open();

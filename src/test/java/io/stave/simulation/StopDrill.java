@@ -3,6 +3,7 @@ package io.stave.simulation;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Batch;
 import io.stave.BlobUpload;
@@ -11,6 +12,7 @@ import io.stave.Durability;
 import io.stave.ForeignStoreException;
 import io.stave.MergePolicy;
 import io.stave.Stave;
+import io.stave.StoreClosedException;
 import io.stave.StoreFailedException;
 import io.stave.StoreHealth;
 import io.stave.StoreListener;
@@ -120,6 +122,14 @@ final class StopDrill implements StoreListener {
         assertEquals(1, heard.size());
         side.failed = true;
         side.close();
+        for (int i = 0; i < writes.size() - 1; i++) {
+            RuntimeException refusal = assertThrows(RuntimeException.class, writes.get(i)::run, "write " + i);
+            // A commit ends its handle, even if it fails.
+            assertTrue(
+                    refusal instanceof StoreClosedException
+                            || (i == writes.size() - 4 && refusal instanceof IllegalStateException),
+                    "write " + i + " after the close: " + refusal);
+        }
         Map<String, ByteBuffer> after = Disks.contents(side.files);
         Stream.of(before, after).forEach(files -> files.keySet().removeIf(name -> name.startsWith("STATS")));
         // It may still delete the inputs of an earlier merge.

@@ -1,19 +1,25 @@
 package io.stave.simulation;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Batch;
 import io.stave.Durability;
+import io.stave.Entry;
 import io.stave.Overflow;
 import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.StoreBusyException;
+import io.stave.StoreIOException;
 import io.stave.WriteOptions;
+import io.stave.engine.io.Fault;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -58,6 +64,7 @@ final class WriteDrill {
                                 drill::shareFsyncs,
                                 drill::seePending,
                                 drill::keepExpiry,
+                                drill::readPending,
                                 drill::writeDirectly));
                 side.process().beforeSegmentSync = () -> {};
                 side.check();
@@ -160,6 +167,40 @@ final class WriteDrill {
         }
     }
 
+    /** A function that has read a pending write returns only once that is durable, or runs again if it has failed. */
+    private void readPending() {
+        int key = 1 + dice.below(KEYS - 1);
+        byte[] bytes = side.keys.key(key);
+        byte[] value = side.value(50);
+        boolean fails = dice.oneIn(2);
+        boolean scans = dice.oneIn(2);
+        run.log("read a pending put" + (fails ? " that fails" : ""));
+        CompletableFuture<?> held = holdTheLog();
+        CompletableFuture<Long> put = store.putAsync(bytes, value, SYNC);
+        if (fails) {
+            side.files.failAt(1, Fault.EIO.on(Fault.Call.WRITE));
+        }
+        long before = run.millis();
+        byte[] seen = store.transaction(transaction -> {
+            Entry entry = scans
+                    ? transaction
+                            .range(bytes, Arrays.copyOf(bytes, bytes.length + 1))
+                            .first()
+                    : transaction.getEntry(bytes);
+            return entry == null ? null : entry.value();
+        });
+        long waited = run.millis() - before;
+        Simulation.join(held);
+        try {
+            side.wrote(key, Simulation.join(put), value);
+        } catch (StoreIOException e) {
+            assertTrue(fails, e::toString);
+        }
+        side.files.heal();
+        assertArrayEquals(store.get(bytes), seen);
+        assertTrue(waited > (Arrays.equals(value, seen) ? 1_500 : 500), "the function has not waited for the fsync");
+    }
+
     private void keepExpiry() {
         int key = 1 + dice.below(KEYS - 1);
         byte[] bytes = side.keys.key(key);
@@ -181,6 +222,10 @@ final class WriteDrill {
         Simulation.join(pending);
         side.wrote(key, version, value);
         assertEquals(expiry.plusSeconds(1), store.getEntry(bytes).expiry());
+        side.put(key, value, WriteOptions.defaults().timeToLive(Duration.ofMillis(1)));
+        run.idle(Duration.ofMillis(2));
+        side.wrote(key, store.apply(new Batch().put(bytes, value, keeping)).firstVersion(), value);
+        assertNull(store.getEntry(bytes).expiry(), "an expired value passes its expiry on");
     }
 
     /** A function that invalidates its own reads is stopped before it repeats that write, or after a few others. */

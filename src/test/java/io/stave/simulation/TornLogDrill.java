@@ -1,0 +1,139 @@
+package io.stave.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.CorruptionException;
+import io.stave.RecoveryReport;
+import io.stave.Stave;
+import io.stave.engine.backup.CheckpointView;
+import io.stave.engine.backup.RunningStore;
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
+import io.stave.engine.io.ReadableFile;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.simulation.DamagedFiles.Stored;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Damages a log of several unsealed segments. An open, a reader, a backup and a repair must all end it at the damaged
+ * batch if no later fsync vouches for that. Otherwise the first three must refuse it (I4).
+ */
+final class TornLogDrill {
+
+    private static final int KEYS = 24;
+    private static final int CASES = 6;
+
+    private final Simulation run;
+    private final Dice dice;
+    private final SideStore side;
+
+    private TornLogDrill(Simulation run, Dice dice, SideStore side) {
+        this.run = run;
+        this.dice = dice;
+        this.side = side;
+    }
+
+    static void run(Simulation run, Dice dice) {
+        try (SideStore side = new SideStore(run, dice, KEYS)) {
+            side.open();
+            side.stallSeals();
+            for (int i = 0; i < 3; i++) {
+                side.work(5 + dice.below(20));
+                if (dice.oneIn(4)) {
+                    side.store().sync();
+                }
+            }
+            side.put(side.anyKey(), 100);
+            side.kill();
+            for (int i = 0; i < CASES; i++) {
+                run.ledger.make(Check.EXACT_RECOVERY, new TornLogDrill(run, dice, side)::damage);
+            }
+        }
+    }
+
+    private void damage() {
+        DamagedFiles log = new DamagedFiles(run, dice, side, side.files);
+        List<Stored> records = log.all()
+                .filter(record -> !log.listed(record.file()).isSealed())
+                .toList();
+        int index = dice.below(records.size());
+        Stored victim = records.get(index);
+        if (victim.sequence() == 0) {
+            return;
+        }
+        run.log("damage " + victim);
+        log.files.flip(victim.file(), victim.end() - 1);
+        boolean synced = log.listed(victim.file()).length() >= victim.end()
+                || records.subList(index, records.size()).stream().anyMatch(later -> vouchesFor(later, victim, log))
+                || log.segments.tailMap(victim.file(), false).keySet().stream()
+                        .anyMatch(later -> log.listed(later).length() > 0);
+        if (synced) {
+            assertThrows(CorruptionException.class, () -> side.open(log.files).close());
+            assertThrows(
+                    CorruptionException.class,
+                    () -> run.host.openReadOnly(log.files).close());
+            assertThrows(CorruptionException.class, () -> backUp(log.files));
+            assertTrue(new RepairReport(run).dryRun(log.files).changesSegments());
+            return;
+        }
+        while (index > 0 && records.get(index - 1).record().continues()) {
+            index--;
+        }
+        checkCut(log, records.subList(index, records.size()));
+    }
+
+    private static boolean vouchesFor(Stored marker, Stored record, DamagedFiles log) {
+        return marker.kind() == RecordKind.SYNC_MARKER
+                && (!marker.file().equals(record.file())
+                        || RecordFormat.sequence(
+                                        SegmentRecord.content(log.files, marker.file()),
+                                        marker.record().offset())
+                                >= record.end());
+    }
+
+    private void checkCut(DamagedFiles log, List<Stored> cut) {
+        Stored first = cut.get(0);
+        long[] expected = new ExpectedRepair(log, KEYS, cut::contains, Set.of()).versions;
+        assertTrue(new RepairReport(run).dryRun(log.files).isEmpty(), "a torn tail needs no repair");
+        side.assertHolds(backUp(log.files), expected);
+        long last = cut.stream().mapToLong(Stored::sequence).max().orElseThrow();
+        List<String> dropped = cut.stream()
+                .map(Stored::file)
+                .filter(name -> !name.equals(first.file()))
+                .distinct()
+                .toList();
+        try (Stave store = side.open(log.files)) {
+            side.assertHolds(store, expected);
+            RecoveryReport report = store.recoveryReport();
+            assertEquals(dropped, report.droppedSegments());
+            assertEquals(first.file(), report.cuts().get(0).fileName());
+            assertEquals(first.record().offset(), report.cuts().get(0).offset());
+            assertTrue(dropped.stream().noneMatch(log.files::has), "a dropped segment stays");
+            assertTrue(store.put(new byte[1], new byte[1]) > last, "a version is used again");
+        }
+    }
+
+    /** Returns the files of the view that a backup would copy. */
+    private SimulatedDirectory backUp(SimulatedDirectory files) {
+        SimulatedDirectory copy = new SimulatedDirectory();
+        try (CheckpointView view = RunningStore.of(run.host.access(files)).open()) {
+            for (String name : view.list()) {
+                assertTrue(view.exists(name));
+                try (ReadableFile file = view.open(name)) {
+                    ByteBuffer content = ByteBuffer.allocate((int) file.length());
+                    file.read(content, 0);
+                    copy.damage(name, content.array());
+                }
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return copy;
+    }
+}
