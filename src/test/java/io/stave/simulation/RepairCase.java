@@ -110,6 +110,10 @@ final class RepairCase {
     // ---- the damage
 
     private void damage() {
+        // A kill may have left the inputs of a merge. Other cases put those back on purpose.
+        Disks.list(damaged.files, ".seg").stream()
+                .filter(name -> !damaged.segments.containsKey(name))
+                .forEach(name -> Stream.of(name, DamagedFiles.hint(name)).forEach(damaged::delete));
         List<String> candidates = new ArrayList<>(damaged.withData());
         if (candidates.size() > 1 && dice.oneIn(2)) {
             damaged.loseManifest();

@@ -72,7 +72,7 @@ final class RepairFindings {
      */
     void reportsLosses(ExpectedRepair expected, long[] found, boolean alone, boolean certain) {
         boolean lostDrop = damaged.allLost().anyMatch(record -> record.kind() == RecordKind.DROP);
-        if (!mayCut && !lostDrop && !isUnattributed() && (alone || (certain && allNamed))) {
+        if (!mayCut && !lostDrop && !isUnattributed() && (alone || (certain && allNamed && !damaged.lostManifest))) {
             assertEquals(expected.lostKeys(), plan.losses().keys(), "lost keys");
         }
         boolean differs = !Arrays.equals(found, drill.side.versions);

@@ -31,12 +31,8 @@ final class LostPuts {
     private final StoreDirectory directory;
     private final Long2ObjectHashMap<Lost> bySequence = new Long2ObjectHashMap<>();
 
-    /** Without a MANIFEST, only a segment's header shows whether it is compressed. */
-    private final boolean rebuilt;
-
     LostPuts(StoreDirectory directory, RepairPlan plan) {
         this.directory = directory;
-        this.rebuilt = plan.rebuild() != null;
         for (Damage damage : plan.damages()) {
             if (damage.records() != null) {
                 damage.records().stream()
@@ -69,7 +65,9 @@ final class LostPuts {
             return Match.POSSIBLE; // a merge may have encoded the value differently
         }
         if (lost.record.length() != candidate.length()) {
-            return rebuilt && SegmentCopies.header(directory, name) == null ? Match.POSSIBLE : Match.OTHER;
+            // An entry without sequences is from a rebuild, where only the header shows if a segment is compressed.
+            boolean mayBeCompressed = lost.segment.maxSequence() == 0 && SegmentCopies.header(directory, name) == null;
+            return mayBeCompressed ? Match.POSSIBLE : Match.OTHER;
         }
         ByteBuffer remains = ByteBuffer.allocate(candidate.length()).order(ByteOrder.LITTLE_ENDIAN);
         try (ReadableFile file = directory.open(name)) {

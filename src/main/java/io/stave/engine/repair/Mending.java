@@ -10,6 +10,7 @@ import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -51,14 +52,29 @@ final class Mending {
     private static RepairPlan withAbsentSegments(
             MendedFiles files, RepairPlan plan, Inspection inspection, Iterable<Generation> generations)
             throws IOException {
-        List<Copy> absent = SegmentCopies.ofAbsent(files, plan, generations);
+        List<Copy> absent = new ArrayList<>();
+        List<String> damaged = new ArrayList<>();
+        for (Copy copy : SegmentCopies.ofAbsent(files, plan, generations)) {
+            if (copy.isIntact(files)) {
+                absent.add(copy);
+            } else {
+                damaged.add(copy.file());
+            }
+        }
         absent.forEach(files::replace);
         try {
-            return absent.isEmpty() ? plan : warnIfMayBeMerged(inspection.plan(files), files, absent);
+            RepairPlan mended = absent.isEmpty() ? plan : warnIfMayBeMerged(inspection.plan(files), files, absent);
+            return withMissing(mended, damaged);
         } catch (CorruptionException e) {
             absent.forEach(files::remove); // the store was rolled back, and has gone another way
             return plan;
         }
+    }
+
+    /** Segments that only a backup knows, and has no intact copy of, are searched for record by record. */
+    private static RepairPlan withMissing(RepairPlan plan, List<String> names) {
+        Rebuild rebuild = plan.rebuild();
+        return rebuild == null || names.isEmpty() ? plan : plan.with(rebuild.withMissing(names), plan.unconfirmed());
     }
 
     /** Only {@code MERGED} tells a lost segment from one that a merge has removed together with its tombstones. */

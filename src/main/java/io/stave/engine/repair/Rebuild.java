@@ -30,6 +30,22 @@ public record Rebuild(
         return new Rebuild(reason, leftovers, undecided, missingSegments, unreadable, all);
     }
 
+    /** Adds those of these segments that no warning names yet. */
+    Rebuild withMissing(List<String> segments) {
+        List<String> added = segments.stream()
+                .filter(name -> missingSegments == 0 || warnings.stream().noneMatch(known -> known.contains(name)))
+                .toList();
+        return added.isEmpty()
+                ? this
+                : new Rebuild(reason, leftovers, undecided, missingSegments + added.size(), unreadable, warnings)
+                        .withWarning(missing(added));
+    }
+
+    static String missing(List<String> segments) {
+        return "segments are missing: " + String.join(", ", segments)
+                + ". Records that no other file has are lost, and older or deleted values may be back";
+    }
+
     /** A segment that is not part of the store, and why. */
     public record Leftover(String file, String reason) {}
 }

@@ -71,6 +71,7 @@ final class RebuildInspection {
 
     private final SequenceSet seen = new SequenceSet();
     private final SequenceSet logged = new SequenceSet();
+    private final SequenceSet dropsRead = new SequenceSet();
     private final UnrecordedMerges merges;
 
     private final List<ListedSegment> intact = new ArrayList<>();
@@ -88,7 +89,7 @@ final class RebuildInspection {
     /** The highest that a hint names as lost. No segment is missing if the next one continues from there. */
     private long lastLostSequence;
 
-    /** By sequence. A newer segment has the copy that an interrupted repair has made. */
+    /** By sequence. */
     private final Map<Long, Drop> drops = new TreeMap<>();
 
     private RebuildInspection(StoreDirectory directory, SegmentDiscovery files) {
@@ -295,7 +296,12 @@ final class RebuildInspection {
                 merges.shared(record.sequence());
             }
         });
-        salvage.drops().forEach(drop -> drops.put(drop.sequence(), drop));
+        for (Drop drop : salvage.drops()) {
+            // An interrupted repair leaves a second copy. Only the first shows which records of its segment it hides.
+            if (dropsRead.add(drop.sequence())) {
+                drops.put(drop.sequence(), drop);
+            }
+        }
         merges.add(segment, salvage, duplicates);
         lastDropSequence = Math.max(lastDropSequence, salvage.lastDropSequence());
         if (salvage.kept() > 0 || salvage.lastDropSequence() > 0) {

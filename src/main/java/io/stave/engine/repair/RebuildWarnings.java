@@ -126,8 +126,7 @@ final class RebuildWarnings {
                     + " If older files were copied back, or release 0.4 ran it, deleted keys may be back");
         }
         if (!missing.isEmpty()) {
-            warnings.add("segments are missing: " + String.join(", ", missing)
-                    + ". Records that no other file has are lost, and older or deleted values may be back");
+            warnings.add(Rebuild.missing(missing));
         }
         for (LostDrops.Missing segment : unreadable) {
             warnings.add("no record of " + segment.name() + " can be read, which is normal if the store stopped while"

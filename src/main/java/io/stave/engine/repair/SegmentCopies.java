@@ -148,7 +148,7 @@ final class SegmentCopies {
 
     /**
      * For a store without a MANIFEST, returns the segments of its newest backup that it lacks, although no merge can
-     * have replaced them, and those of which it can read no record.
+     * have replaced them, and those of which it can read no record. They are not verified yet.
      */
     static List<Copy> ofAbsent(StoreDirectory store, RepairPlan plan, Iterable<Generation> generations)
             throws IOException {
@@ -164,14 +164,11 @@ final class SegmentCopies {
                     String name = SegmentNames.segment(listed.id());
                     if (store.exists(name) ? isUnreadable(name, plan) : isNeeded(listed, plan, merged)) {
                         Copy.Content content = () -> generation.files().open(name);
-                        Copy copy = new Copy(
+                        copies.add(new Copy(
                                 name,
                                 generation.name(),
                                 content,
-                                directory -> SegmentVerifier.scan(directory, listed, record -> {}));
-                        if (copy.isIntact(store)) {
-                            copies.add(copy);
-                        }
+                                directory -> SegmentVerifier.scan(directory, listed, record -> {})));
                     }
                 }
                 return copies;

@@ -8,6 +8,8 @@ import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.Stave;
 import io.stave.engine.Engine;
+import io.stave.engine.StoreInternals;
+import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.SegmentNames;
@@ -23,6 +25,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -88,6 +91,40 @@ class InterruptedRepairTest {
                             Keys.contents(store).keySet(),
                             operation + ", " + state);
                 }
+            }
+        }
+    }
+
+    /** The first repair gives the drop a new home, and the second keeps the old one, which has the dropped put. */
+    @Test
+    void dropStillHidesItsOwnSegmentAfterAnInterruptedRepair() throws IOException {
+        SimulatedDirectory running = new SimulatedDirectory();
+        SimulatedDirectory damaged;
+        try (Stave store = Engine.open(running, OPTIONS, INLINE)) {
+            store.put(Keys.key(0), Keys.value(0, 100));
+            StoreInternals.checkpoint(store, new SimulatedDirectory());
+            store.dropRange(new byte[] {-1}, null); // switches the log's format
+            store.put(Keys.key(1), Keys.value(1, 100));
+            store.dropPrefix(Keys.key(1));
+            store.put(Keys.key(2), Keys.value(2, 100));
+            damaged = running.afterCrash(CrashState.everything());
+        }
+        damaged.delete(SegmentNames.segment(1));
+        damaged.delete(HintFile.name(1));
+        boolean finished = false;
+        for (int operation = 0; !finished; operation++) {
+            SimulatedDirectory disk = damaged.afterCrash(CrashState.everything());
+            disk.dieAt(operation);
+            try {
+                SimulatedRepair.run(disk, new SimulatedDirectory());
+                finished = true;
+            } catch (IOException | UncheckedIOException e) {
+                assertTrue(disk.isDead(), e::toString);
+            }
+            SimulatedDirectory again = disk.afterCrash(CrashState.everything());
+            SimulatedRepair.run(again, new SimulatedDirectory());
+            try (Stave store = Engine.open(again, OPTIONS, INLINE)) {
+                assertEquals(Set.of(2), Keys.contents(store).keySet(), "after operation " + operation);
             }
         }
     }

@@ -5,11 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.Compression;
 import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.Stave;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
+import io.stave.engine.backup.SimulatedRestore;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.SegmentNames;
@@ -57,6 +59,54 @@ class LostSegmentRebuildTest {
         SimulatedRepair.run(disk, quarantine, List.of(new Generation("backup", backup)), plan -> {});
         try (Stave store = Engine.open(new SimulatedProcess(disk), OPTIONS, INLINE)) {
             assertArrayEquals(Keys.value(1, 100), store.get(Keys.key(1)));
+        }
+    }
+
+    @Test
+    void damagedBackupSuppliesTheNewestSegmentOfWhichNothingIsLeft() throws IOException {
+        put(disk, 1);
+        put(disk, 2);
+        SimulatedDirectory backup = new SimulatedDirectory();
+        String newest;
+        try (Stave store = Engine.open(new SimulatedProcess(disk), OPTIONS, INLINE)) {
+            StoreInternals.checkpoint(store, backup);
+            newest = store.stats().segments().get(1).fileName();
+        }
+        backup.flip(newest, 62);
+        disk.delete(newest);
+        disk.delete(newest.replace(".seg", ".hint"));
+        disk.delete(ManifestFile.NAME);
+
+        RepairPlan plan = SimulatedRepair.run(disk, quarantine, List.of(new Generation("backup", backup)), any -> {});
+
+        assertEquals(1, plan.rebuild().missingSegments());
+        try (Stave store = Engine.open(new SimulatedProcess(disk), OPTIONS, INLINE)) {
+            assertArrayEquals(Keys.value(2, 100), store.get(Keys.key(2)));
+        }
+    }
+
+    @Test
+    void uncompressedInputReplacesAMissingCompressedOutput() throws IOException {
+        byte[] value = new byte[1000];
+        SimulatedDirectory checkpoint = new SimulatedDirectory();
+        try (Stave store = Engine.open(new SimulatedDirectory(), OPTIONS, INLINE)) {
+            store.put(Keys.key(1), value);
+            StoreInternals.checkpoint(store, checkpoint);
+            SimulatedRestore.run(checkpoint, disk);
+        }
+        byte[] input = disk.content(SegmentNames.segment(1));
+        String output;
+        try (Stave store = Engine.open(new SimulatedProcess(disk), OPTIONS.compression(Compression.ZSTD), INLINE)) {
+            output = SegmentNames.segment(store.merge().outputs().get(0));
+            store.put(Keys.key(2), value);
+        }
+        disk.delete(output);
+        disk.damage(SegmentNames.segment(1), input);
+
+        SimulatedRepair.run(disk, quarantine);
+
+        try (Stave store = Engine.open(new SimulatedProcess(disk), OPTIONS, INLINE)) {
+            assertArrayEquals(value, store.get(Keys.key(1)));
         }
     }
 
