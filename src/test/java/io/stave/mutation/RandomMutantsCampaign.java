@@ -42,7 +42,7 @@ class RandomMutantsCampaign {
     private static final int JOBS =
             Integer.getInteger("stave.mutants.jobs", Runtime.getRuntime().availableProcessors());
 
-    private static final int RUNS_ALONE = 5;
+    private static final int RUNS_ALONE = 20;
     private static final int MAX_GROUP = 12;
 
     private static final String KILLED = "killed";

@@ -32,8 +32,9 @@ final class Outage {
         if (run.host.faults.disturbance() != null) {
             run.host.restartWithoutFaults(dice);
         }
-        if (run.promises.hindrance() != null) {
-            run.ledger.skip(Check.OUTAGE, run.promises.hindrance());
+        String hindrance = run.promises.hindrance();
+        if (hindrance != null) {
+            run.ledger.skip(Check.OUTAGE, hindrance);
             return;
         }
         Operation.LOAD.run(run, dice);

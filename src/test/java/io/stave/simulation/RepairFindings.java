@@ -14,6 +14,7 @@ import io.stave.simulation.DamagedFiles.Stored;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Compares what the repair of a {@link RepairCase} reports with what was done to the files: no less, and no more. */
@@ -74,6 +75,10 @@ final class RepairFindings {
         boolean lostDrop = damaged.allLost().anyMatch(record -> record.kind() == RecordKind.DROP);
         if (!mayCut && !lostDrop && !isUnattributed() && (alone || (certain && allNamed && !damaged.lostManifest))) {
             assertEquals(expected.lostKeys(), plan.losses().keys(), "lost keys");
+            IntStream.range(0, found.length)
+                    .filter(key -> expected.isLost(key) && !damaged.lostManifest && allNamed)
+                    .forEach(key ->
+                            assertTrue(plan.losses().versions().contains(drill.side.versions[key]), "key " + key));
         }
         boolean differs = !Arrays.equals(found, drill.side.versions);
         if (differs && !mayCut) {

@@ -8,6 +8,7 @@ import io.stave.backup.repository.BackupGenerations;
 import io.stave.backup.repository.Repository;
 import io.stave.cli.common.BackupTargets;
 import io.stave.cli.common.BytesOptions;
+import io.stave.cli.common.Json;
 import io.stave.cli.common.ReportingCommand;
 import io.stave.cli.common.StorePaths;
 import io.stave.cli.terminal.ExitCode;
@@ -21,8 +22,10 @@ import io.stave.engine.repair.Generation;
 import io.stave.engine.repair.Repair;
 import io.stave.engine.repair.RepairPlan;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -79,6 +82,11 @@ public final class RepairCommand extends ReportingCommand<RepairFindings> {
     @Option(names = "--no-loss", description = "If records would be lost or in doubt, change nothing and exit with 3.")
     private boolean noLoss;
 
+    /** Where the report of a repair with losses was saved. If that has failed, all keys are printed. */
+    private @Nullable Path report;
+
+    private boolean unsaved;
+
     public RepairCommand(Terminal terminal) {
         super(terminal);
     }
@@ -125,7 +133,30 @@ public final class RepairCommand extends ReportingCommand<RepairFindings> {
                 RepairedStore.deleteKeysWithoutBlob(store, plan);
             }
         }
-        return RepairFindings.of(store(), plan, RepairedStore.finish(store()), bytes.form(), ExitCode.OK);
+        RepairFindings found =
+                RepairFindings.of(store(), plan, RepairedStore.finish(store()), bytes.form(), ExitCode.OK);
+        if (plan.hasLosses()) {
+            save(found);
+        }
+        return found;
+    }
+
+    /** A second run cannot list the lost keys again. */
+    private void save(RepairFindings found) {
+        Path quarantine = store().resolve(Repair.QUARANTINE);
+        Path file = quarantine.resolve("report.json");
+        for (int number = 1; Files.exists(file); number++) {
+            file = quarantine.resolve("report." + number + ".json");
+        }
+        try {
+            Files.createDirectories(quarantine);
+            try (OutputStream out = Files.newOutputStream(file, StandardOpenOption.CREATE_NEW)) {
+                Json.print(found, out);
+            }
+            report = file;
+        } catch (IOException e) {
+            unsaved = true;
+        }
     }
 
     /** Prints the plan to standard error before it is executed. */
@@ -147,7 +178,13 @@ public final class RepairCommand extends ReportingCommand<RepairFindings> {
 
     @Override
     protected void show(RepairFindings found, ReportPrinter printer) {
-        new RepairPrinter(printer, bytes.form(), RepairPrinter.MAX_KEYS_SHOWN).show(found);
+        new RepairPrinter(printer, bytes.form(), unsaved ? Integer.MAX_VALUE : RepairPrinter.MAX_KEYS_SHOWN)
+                .show(found);
+        if (report != null) {
+            printer.line("The JSON report, with all keys, is in " + Text.safe(report.toString()));
+        } else if (!found.done() && found.lostKeys() + found.unconfirmed().size() > 0) {
+            printer.line("--json prints the JSON report, with all keys.");
+        }
         if (from == null
                 && !found.done()
                 && (found.lostKeys() > 0 || !found.segments().isEmpty())) {

@@ -95,7 +95,11 @@ public record RepairFindings(
                         : records.stream()
                                 .filter(record -> !plan.wasDropped(record))
                                 .map(record -> new Key(
-                                        form.show(record.key()), record.version(), record.offset(), record.tombstone()))
+                                        form.show(record.key()),
+                                        record.version(),
+                                        record.offset(),
+                                        record.tombstone(),
+                                        plan.losses().versions().contains(record.version())))
                                 .toList());
     }
 
@@ -128,6 +132,11 @@ public record RepairFindings(
             Damage.@Nullable Range cut,
             @Nullable List<Key> records) {}
 
-    /** A record in a lost range. Tombstones are not lost, because the repair recreates them. */
-    public record Key(String key, long version, long offset, boolean tombstone) {}
+    /**
+     * A record in a lost range.
+     *
+     * @param lost whether it was the value of its key. The repair recreates tombstones, and a later write may have
+     *     replaced a put
+     */
+    public record Key(String key, long version, long offset, boolean tombstone, boolean lost) {}
 }

@@ -9,10 +9,12 @@ import io.stave.cli.terminal.Units;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.DesktopFiles;
 import io.stave.engine.repair.Damage;
+import io.stave.engine.repair.Rebuild;
 import io.stave.engine.repair.Repair;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
 
 /** Prints the {@link RepairFindings} for an operator. */
@@ -159,6 +161,9 @@ final class RepairPrinter {
             total = "an unknown number of keys in " + Units.counted(unlisted, "segment")
                     + (found.lostKeys() == 0 ? "" : ", and " + total + " by name");
         }
+        if (found.manifest() != null && found.manifest().warnings().contains(Rebuild.END_FROM_BACKUP)) {
+            total += ", and any writes after the backup";
+        }
         if (!found.unconfirmed().isEmpty()) {
             total += "; " + Units.counted(found.unconfirmed().size(), "key") + " unconfirmed";
         }
@@ -176,23 +181,25 @@ final class RepairPrinter {
     }
 
     private void keys(RepairFindings.Segment segment) {
-        List<RepairFindings.Key> keys = segment.records();
-        if (keys == null) {
+        List<RepairFindings.Key> records = segment.records();
+        if (records == null) {
             printer.line("keys", "unknown (no hint lists them); older or deleted values may reappear");
             return;
         }
+        List<RepairFindings.Key> keys = records.stream()
+                .filter(key -> key.lost() || key.tombstone())
+                .sorted(Comparator.comparing(RepairFindings.Key::tombstone))
+                .toList();
         for (RepairFindings.Key key : keys.subList(0, Math.min(maxKeys, keys.size()))) {
             printer.line(
                     key.tombstone() ? "restored" : "lost key",
                     KeySpaces.readable(key.key(), form)
                             + printer.style()
                                     .dim("  version " + key.version()
-                                            + (key.tombstone()
-                                                    ? ", a tombstone: the key stays deleted"
-                                                    : ": lost, unless it was overwritten since")));
+                                            + (key.tombstone() ? ", a tombstone: the key stays deleted" : "")));
         }
         if (keys.size() > maxKeys) {
-            printer.line("", "and " + Units.count(keys.size() - maxKeys) + " more: --json lists them all");
+            printer.line("", "and " + Units.count(keys.size() - maxKeys) + " more: the JSON report lists them all");
         }
         if (keys.isEmpty() && !segment.lost().isEmpty()) {
             printer.line(

@@ -25,7 +25,7 @@ public record ReportedKey(String key, long version, String file, long offset) {
                                     .dim("  " + put.file + (put.offset == 0 ? "" : " at offset " + put.offset)));
         }
         if (keys.size() > maxKeys) {
-            printer.line("", "and " + Units.count(keys.size() - maxKeys) + " more: --json lists them all");
+            printer.line("", "and " + Units.count(keys.size() - maxKeys) + " more: the JSON report lists them all");
         }
     }
 }

@@ -15,17 +15,19 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * The keys whose newest value is known to be lost.
  *
- * @param keys their number, including those of {@code blobs} and the undecided keys of a {@link Rebuild}
+ * @param versions those of their lost values, including those of {@code blobs} and the undecided keys of a
+ *     {@link Rebuild}
  * @param blobs the intact records whose blob is missing or damaged, each with the name of that file and offset 0
  * @param references those blobs
  */
-public record Losses(long keys, List<KeyRecord> blobs, List<BlobReference> references) {
+public record Losses(Set<Long> versions, List<KeyRecord> blobs, List<BlobReference> references) {
 
-    static final Losses NONE = new Losses(0, List.of(), List.of());
+    static final Losses NONE = new Losses(Set.of(), List.of(), List.of());
 
     /**
      * Verifies the blobs. Reads all records again if a value is lost, since only a newer record shows that nothing
@@ -54,11 +56,16 @@ public record Losses(long keys, List<KeyRecord> blobs, List<BlobReference> refer
         List<KeyRecord> puts =
                 lost.stream().filter(put -> blobs.containsKey(put.version())).toList();
         return new Losses(
-                lost.size(),
+                lost.stream().map(KeyRecord::version).collect(Collectors.toUnmodifiableSet()),
                 puts,
                 puts.stream()
                         .map(put -> Objects.requireNonNull(blobs.get(put.version())))
                         .toList());
+    }
+
+    /** The number of those keys. */
+    public long keys() {
+        return versions.size();
     }
 
     /** Returns the lost puts that hints name, and that no newer record replaces. */
@@ -95,8 +102,10 @@ public record Losses(long keys, List<KeyRecord> blobs, List<BlobReference> refer
     Losses without(Predicate<String> replaced) {
         List<KeyRecord> left =
                 blobs.stream().filter(put -> !replaced.test(put.file())).toList();
+        Set<Long> stillLost = new HashSet<>(versions);
+        blobs.stream().filter(put -> replaced.test(put.file())).forEach(put -> stillLost.remove(put.version()));
         return new Losses(
-                keys - (blobs.size() - left.size()),
+                Set.copyOf(stillLost),
                 left,
                 references.stream().filter(blob -> !replaced.test(blob.file())).toList());
     }

@@ -64,11 +64,21 @@ final class Mending {
         absent.forEach(files::replace);
         try {
             RepairPlan mended = absent.isEmpty() ? plan : warnIfMayBeMerged(inspection.plan(files), files, absent);
-            return withMissing(mended, damaged);
+            return withMissing(warnIfEndsAtBackup(plan, mended), damaged);
         } catch (CorruptionException e) {
             absent.forEach(files::remove); // the store was rolled back, and has gone another way
             return plan;
         }
+    }
+
+    /** No file of the store shows how much was written after the backup. */
+    private static RepairPlan warnIfEndsAtBackup(RepairPlan alone, RepairPlan mended) {
+        Rebuild rebuild = mended.rebuild();
+        boolean later =
+                mended.manifest().lastSealedSequence() > alone.manifest().lastSealedSequence();
+        return rebuild == null || !later
+                ? mended
+                : mended.with(rebuild.withWarning(Rebuild.END_FROM_BACKUP), mended.unconfirmed());
     }
 
     /** Segments that only a backup knows, and has no intact copy of, are searched for record by record. */

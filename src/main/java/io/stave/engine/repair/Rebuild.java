@@ -25,6 +25,16 @@ public record Rebuild(
     public static final String MAY_BE_MERGED =
             "deleted or expired keys are back if a merge had removed these segments, which come from a backup: ";
 
+    /** A warning. */
+    public static final String END_FROM_BACKUP =
+            "the newest segment comes from a backup, so any writes after that backup are"
+                    + " lost: their keys have older values, and deleted ones are back";
+
+    /** Whether the log is known to have lost its end, of which a backup has only an earlier state. */
+    public boolean endsAtBackup() {
+        return warnings.contains(END_FROM_BACKUP);
+    }
+
     Rebuild withWarning(String warning) {
         List<String> all = Stream.concat(warnings.stream(), Stream.of(warning)).toList();
         return new Rebuild(reason, leftovers, undecided, missingSegments, unreadable, all);

@@ -183,7 +183,9 @@ final class RepairInspection {
             if (!check(directory, segment)) {
                 withoutBlobs.add(segment);
             }
-            return segment.damaged() ? "none is left; the repair removes its mark" : null;
+            return segment.damaged()
+                    ? "it is marked as damaged, but is intact now or once a backup has mended it"
+                    : null;
         } catch (CorruptionException e) {
             return describe(e);
         } catch (NoSuchFileException e) {

@@ -124,7 +124,7 @@ public record RepairPlan(
                 || hasUnnamedLoss()
                 || !mayHaveHeldDrops.isEmpty()
                 || !unconfirmed.isEmpty()
-                || (rebuild != null && rebuild.missingSegments() > 0);
+                || (rebuild != null && (rebuild.missingSegments() > 0 || rebuild.endsAtBackup()));
     }
 
     /** Whether records may be lost that no hint names, and that therefore get no tombstone in their place. */

@@ -111,6 +111,29 @@ class LostSegmentRebuildTest {
     }
 
     @Test
+    void newestSegmentFromABackupCountsAsALoss() throws IOException {
+        put(disk, 1);
+        put(disk, 2);
+        SimulatedDirectory backup = new SimulatedDirectory();
+        try (Stave store = Engine.open(new SimulatedProcess(disk), OPTIONS, INLINE)) {
+            StoreInternals.checkpoint(store, backup);
+        }
+        put(disk, 3);
+        disk.delete(ManifestFile.NAME);
+        for (String name : disk.list()) {
+            if (name.matches(".*[.](seg|hint)")
+                    && !name.startsWith(SegmentNames.segment(1).substring(0, 16))) {
+                disk.delete(name);
+            }
+        }
+
+        RepairPlan plan = SimulatedRepair.run(disk, quarantine, List.of(new Generation("backup", backup)), any -> {});
+
+        assertEquals(1, plan.copies().size());
+        assertTrue(plan.rebuild().endsAtBackup() && plan.hasLosses());
+    }
+
+    @Test
     void lostLastRecordThatTheHintNamesIsNoMissingSegment() throws IOException {
         put(disk, 1);
         put(disk, 2);

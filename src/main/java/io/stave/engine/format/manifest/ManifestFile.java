@@ -23,7 +23,8 @@ public final class ManifestFile {
     public static final String TEMPORARY_NAME = "MANIFEST.tmp";
 
     private static final String PURPOSE =
-            " to rebuild the MANIFEST from the segments. Do not replace it with an older copy.";
+            " to rebuild the MANIFEST from the segments. If you have backups, add --from=BACKUPS, since a segment may be"
+                    + " lost too. Do not replace the MANIFEST with an older copy.";
 
     /** The remedy for a missing, damaged or stale MANIFEST. */
     public static final String ADVICE = "Run 'stave repair' on the directory" + PURPOSE;
