@@ -116,6 +116,30 @@ class RepairTest {
     }
 
     @Test
+    void reportNamesOnlyLostValuesAndIsSaved() throws IOException {
+        Path store = filled();
+        try (Stave open = Stave.open(store, MANUAL)) {
+            open.put(key(20), value(0));
+        }
+        damage(store, 20);
+        damage(store, 77);
+        String first = CommandResult.of("repair", store).out();
+        assertTrue(first.contains("key-77") && !first.contains("key-20") && first.contains("report.json"), first);
+        damage(store, 150);
+        assertEquals(0, CommandResult.of("repair", store).code());
+        assertTrue(Files.readString(store.resolve("quarantine/report.json")).contains("key-77"));
+        assertTrue(Files.readString(store.resolve("quarantine/report.1.json")).contains("key-150"));
+    }
+
+    @Test
+    void verifyCallsAMissingSegmentMissing() throws IOException {
+        Path store = filled();
+        Files.delete(damage(store, 77));
+        String output = CommandResult.of("verify", store).out();
+        assertTrue(output.contains("!! missing") && !output.contains("!! damaged"), output);
+    }
+
+    @Test
     void totalCountsOnlyKeysWhoseNewestValueIsLost() throws IOException {
         Path store = filled();
         try (Stave open = Stave.open(store, MANUAL)) {
