@@ -143,10 +143,15 @@ final class NamespaceClearing {
         return Value.number(batch.get(ClearCommand.UNREPORTED));
     }
 
-    /** The earliest log version by which the feed can have all dropped keys; 0 if it has them. */
-    static long reportedBy(Stave store) {
+    /**
+     * The earliest log version by which the feed can have all dropped keys; 0 if it has them. Each page takes an entry,
+     * and other writes may come in between.
+     *
+     * @param applied a version that the store has reached
+     */
+    static long reportedBy(Stave store, long applied) {
         Value pages = ApplyBatch.read(store, ClearCommand.UNREPORTED);
-        return pages == null ? 0 : pages.version() + Value.number(pages);
+        return pages == null ? 0 : Math.max(applied, pages.version()) + Value.number(pages);
     }
 
     private void setUnreported(long pages) {

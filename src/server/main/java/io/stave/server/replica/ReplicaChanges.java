@@ -243,12 +243,16 @@ public final class ReplicaChanges {
 
     private void attempt(Wanted wanted, long deadline, Executor workers, CompletableFuture<Found> future) {
         try {
+            boolean wasReporting = NamespaceClearing.reportedBy(replica.store(), 0) > 0;
             Found found = wanted.after < 0 ? present() : recent(wanted);
             if (found == null) {
                 found = stored(wanted);
             }
             replica.requireSlots(wanted.slots);
-            found = found.notWholeBefore(NamespaceClearing.reportedBy(replica.store()));
+            found = found.notWholeBefore(NamespaceClearing.reportedBy(replica.store(), found.reached));
+            if (wasReporting) { // the last page may have been applied during the search
+                found = found.notWholeBefore(replica.state().version());
+            }
             long left = deadline - System.nanoTime();
             if (!found.isKnown || wanted.after < 0 || found.reached > wanted.after || left <= 0) {
                 future.complete(found);

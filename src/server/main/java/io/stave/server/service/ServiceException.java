@@ -2,6 +2,7 @@ package io.stave.server.service;
 
 import io.stave.CorruptionException;
 import io.stave.KeyCollisionException;
+import io.stave.StoreClosedException;
 import io.stave.StoreFullException;
 import java.nio.channels.ClosedChannelException;
 import java.util.concurrent.CompletionException;
@@ -94,6 +95,10 @@ public final class ServiceException extends RuntimeException {
         }
         if (failure instanceof CorruptionException || failure instanceof KeyCollisionException) {
             return new ServiceException(Reason.DAMAGED, message, failure);
+        }
+        if (failure instanceof StoreClosedException) { // its own advice is for an application that embeds a store
+            return new ServiceException(
+                    Reason.UNAVAILABLE, "the data of this node is being reopened or closed; try again", failure);
         }
         if (failure instanceof OutOfMemoryError) {
             return new ServiceException(Reason.BUSY, "not enough memory for this request now; try again soon", failure);

@@ -152,6 +152,18 @@ class NamespaceClearingTest {
     }
 
     @Test
+    void otherEntriesDoNotCompleteTheFeed() {
+        follow();
+        fill(MANY);
+        execute(CLEAR);
+        for (int entries = 0; entries < 5; entries++) {
+            execute(CLEAR); // finds nothing to drop, and reports no page
+        }
+        Found found = changesAfter(replica.state().version());
+        assertEquals(found.reached() + 3, found.whole());
+    }
+
+    @Test
     void secondDropKeepsTheUnreportedKeysOfTheFirst() {
         follow();
         fill(MANY);
