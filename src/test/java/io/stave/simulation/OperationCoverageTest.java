@@ -56,8 +56,6 @@ class OperationCoverageTest {
             "only encodes keys or values for an operation that the simulation calls",
             "Stave.space Stave.typed Stave.increment ReadView.space ReadView.spaces KeySpaceReader.typed Batch.drop"
                     + " Transaction.on Transaction.increment",
-            "is what runInTransaction calls",
-            "Stave.transaction",
             "does not touch the store",
             "Batch.store Batch.count Batch.conditions Batch.bytes Batch.isEmpty Batch.clear Changes.storeId"
                     + " BlobReader.write BlobReader.truncate",
