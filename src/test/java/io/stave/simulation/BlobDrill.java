@@ -171,6 +171,8 @@ final class BlobDrill {
                 }
                 side.wrote(key, version, value);
             }
+            assertThrows(IllegalStateException.class, resumed::commit);
+            assertThrows(IllegalStateException.class, () -> resumed.write(0, first));
         }
         if (dice.oneIn(2)) {
             cutPower();

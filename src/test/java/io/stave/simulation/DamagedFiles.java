@@ -7,7 +7,9 @@ import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.CrashState;
+import io.stave.engine.io.FileHeader;
 import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.io.StoreId;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -108,7 +110,24 @@ final class DamagedFiles {
 
     /** Whether a hint names the records of this segment. */
     boolean isNamed(String segment) {
-        return files.has(hint(segment)) && (lostManifest || listed(segment).isSealed());
+        return files.has(hint(segment))
+                && (lostManifest ? isAttributed(segment) : listed(segment).isSealed());
+    }
+
+    /** Without the MANIFEST, the hint of a missing segment counts only if another file shows that its store is this. */
+    private boolean isAttributed(String segment) {
+        StoreId writer = listed(segment).storeId();
+        Predicate<String> isOfWriter = name -> {
+            ByteBuffer header = SegmentRecord.content(files, name);
+            return header.limit() >= FileHeader.LENGTH
+                    && FileHeader.storeId(header).equals(writer);
+        };
+        return files.has(segment)
+                || (files.has("MERGED") && manifest.storeId().equals(writer))
+                || Stream.of(".seg", ".blob")
+                        .flatMap(kind -> Disks.list(files, kind).stream())
+                        .anyMatch(isOfWriter)
+                || manifest.origins().isEmpty();
     }
 
     /** Whether damage in this segment can look like a torn write, at which the log ends. */

@@ -1,6 +1,7 @@
 package io.stave.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Compression;
@@ -139,6 +140,7 @@ final class MergeDrill implements StoreListener {
                     segment::toString);
             assertEquals(!isInput, plan.excluded().stream().anyMatch(one -> one.segmentId() == segment.id()));
         }
+        plan.excluded().forEach(exclusion -> assertFalse(exclusion.reason().isBlank(), exclusion::toString));
         assertEquals(
                 plan.inputs().stream().mapToLong(SegmentStats::length).sum(),
                 plan.liveBytes() + plan.reclaimableBytes());

@@ -172,7 +172,8 @@ final class RepairCase {
             if (!damaged.segments.containsKey(name) && !dice.oneIn(4)) {
                 run.log("put " + name + " back");
                 damaged.files.damage(name, Disks.read(earlier, name));
-                DamagedFiles.parse(side, earlier, name).forEach(record -> offer(record, true));
+                DamagedFiles.parse(side, earlier, name)
+                        .forEach(record -> offer(record, record.blob().isEmpty() || damaged.hasBlob(record.blob())));
                 spares = true;
             }
         }
@@ -295,20 +296,30 @@ final class RepairCase {
             if (damaged.mayBeCut(segment) && !isCertified(segment)) {
                 Set<Stored> cut = cutOff(segment);
                 Predicate<Stored> isCut = record -> cut.contains(record) && !supplied.contains(record.sequence());
-                if (differences(found, expected(isCut.or(this::isGone))).isEmpty()) {
+                ExpectedRepair shorter = expected(isCut.or(this::isGone));
+                // A value from another file is not reported as doubtful if a record of the torn tail supersedes it.
+                List<Integer> wrong = differences(found, shorter).stream()
+                        .filter(key ->
+                                !(offered.contains(found[key]) && cut.stream().anyMatch(one -> one.appliesTo(key))))
+                        .toList();
+                if (wrong.isEmpty()) {
                     return;
                 }
+                run.log("if the log is cut in " + segment + ", " + describe(wrong.get(0), found, shorter));
             }
         }
         for (int key : differences(found, expected)) {
-            throw new AssertionError("key " + key + " has version " + found[key] + ", expected "
-                    + expected.versions[key] + ". Its records: "
-                    + damaged.all()
-                            .filter(record -> record.appliesTo(key))
-                            .map(record -> record.kind() + " " + record.sequence() + " in " + record.file()
-                                    + (damaged.isLost(record) ? " (lost)" : ""))
-                            .toList());
+            throw new AssertionError(describe(key, found, expected));
         }
+    }
+
+    private String describe(int key, long[] found, ExpectedRepair expected) {
+        return "key " + key + " has version " + found[key] + ", expected " + expected.versions[key] + ". Its records: "
+                + damaged.all()
+                        .filter(record -> record.appliesTo(key))
+                        .map(record -> record.kind() + " " + record.sequence() + " in " + record.file()
+                                + (damaged.isLost(record) ? " (lost)" : ""))
+                        .toList();
     }
 
     private List<Integer> differences(long[] found, ExpectedRepair expected) {
