@@ -2,6 +2,7 @@ package io.stave.engine.segments;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.stave.StaveException;
+import io.stave.StoreFullException;
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.Failures;
 import io.stave.engine.format.manifest.History;
@@ -25,7 +26,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Applies changes to the MANIFEST of an open store. A change takes effect only after it is durably installed.
@@ -55,6 +58,7 @@ public final class ManifestEditor {
     private final StoreId storeId;
     private final BooleanSupplier makeRoom;
     private final ChangeRetention retention;
+    private volatile Supplier<@Nullable String> advice = () -> null;
 
     private final Mutex mutex = new Mutex(LockRank.MANIFEST);
 
@@ -455,6 +459,11 @@ public final class ManifestEditor {
         }
     }
 
+    /** Registers what names the cause of a full disk, such as an open snapshot. It returns null if none is known. */
+    public void explainFullDisk(Supplier<@Nullable String> remedy) {
+        advice = remedy;
+    }
+
     private void install(Manifest next) throws IOException {
         try {
             ManifestFile.install(directory, next);
@@ -467,6 +476,10 @@ public final class ManifestEditor {
     }
 
     private StaveException failed(IOException e) {
-        return Failures.translate("installing the MANIFEST of " + directory.path(), e, errorHandler);
+        String doing = "installing the MANIFEST of " + directory.path();
+        String remedy = e instanceof NoSpaceException ? advice.get() : null;
+        return remedy == null
+                ? Failures.translate(doing, e, errorHandler)
+                : new StoreFullException(doing, " Nothing was changed." + remedy, e);
     }
 }

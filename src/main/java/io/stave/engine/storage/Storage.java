@@ -141,6 +141,7 @@ public final class Storage {
                     recovered.nextSegmentId(),
                     () -> reserve.shrinkForManifest(segments.list().size() + 1, bytesToListDrops()),
                     new ChangeRetention(options.keepChanges(), clock, manifest.retention(), lastSequence));
+            manifestEditor.explainFullDisk(space::advice);
             manifestEditor.beginEpoch(epochId(manifest.generation()), lastSequence);
             BlobFiles blobFiles = new BlobFiles(directory, events, false);
             this.reading = new ReadContext(directory, hash, load.keydir(), segments, epoch, clock, events, blobFiles);

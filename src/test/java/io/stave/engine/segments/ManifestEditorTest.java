@@ -172,6 +172,14 @@ class ManifestEditorTest {
     }
 
     @Test
+    void refusalNamesWhatHoldsTheSpace() {
+        manifestEditor.explainFullDisk(() -> " Close the snapshot.");
+        directory.failFrom(1, Fault.ENOSPC);
+        StoreFullException full = assertThrows(StoreFullException.class, () -> manifestEditor.addActive(header(1, 10)));
+        assertTrue(full.getMessage().endsWith("Close the snapshot."), full.getMessage());
+    }
+
+    @Test
     void cleanlyFailedManifestEditDoesNotStopTheStore() {
         directory.failAt(1, Fault.EIO.on(Fault.Call.CREATE));
         assertThrows(StoreIOException.class, () -> manifestEditor.addActive(header(1, 10)));
