@@ -118,10 +118,7 @@ final class DamageDrill implements StoreListener {
                 .scrubPeriod(PERIOD)
                 .mergePolicy(
                         merges
-                                ? MergePolicy.automatic()
-                                        .deadRatio(0.9, 0.95)
-                                        .segmentDeadRatio(1)
-                                        .smallSegments(1000)
+                                ? PolicyDrill.LAX
                                 : MergePolicy.manual());
         side.settings = side.settings.withScrub(new ScrubSettings(0, dice.of(256, 1 << 10, 64 << 10)));
         side.reopen();

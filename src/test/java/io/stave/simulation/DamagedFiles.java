@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import io.stave.engine.format.blob.BlobNames;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.segment.RecordFormat;
@@ -80,7 +81,7 @@ final class DamagedFiles {
         for (SegmentRecord record : side.records(files, name)) {
             int at = record.offset();
             String blob = record.kind() == RecordKind.BLOB
-                    ? String.format("%016x.blob", content.getLong(at + RecordFormat.headLength(content, at)))
+                    ? BlobNames.blob(content.getLong(at + RecordFormat.headLength(content, at)))
                     : "";
             records.add(
                     new Stored(name, record, (RecordFormat.flags(content, at) & RecordFormat.COMPRESSED) != 0, blob));

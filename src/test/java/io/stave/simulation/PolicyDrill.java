@@ -22,7 +22,7 @@ final class PolicyDrill {
     private static final Duration SETTLE = Duration.ofSeconds(20);
 
     /** Asks for no merge. */
-    private static final MergePolicy LAX =
+    static final MergePolicy LAX =
             MergePolicy.automatic().deadRatio(0.9, 0.95).segmentDeadRatio(1).smallSegments(1000);
 
     private final Simulation run;

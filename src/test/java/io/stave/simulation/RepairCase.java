@@ -46,7 +46,6 @@ final class RepairCase {
 
     private final List<Generation> backups = new ArrayList<>();
     private boolean spares;
-    private boolean maySupplyBlobs;
 
     /** Whether a backup lacks its MANIFEST or is of the store that this one was restored from. */
     private boolean unproven;
@@ -82,7 +81,7 @@ final class RepairCase {
         boolean salvages = !drill.killed && !spares && backups.isEmpty() && dice.oneIn(6);
         SimulatedDirectory repaired = salvages ? salvage(before) : repair(before);
         RepairPlan plan = plans.get(0);
-        RepairFindings findings = new RepairFindings(drill, damaged, plan);
+        ExpectedReport findings = new ExpectedReport(drill, damaged, plan);
         if (!salvages) {
             SimulatedDirectory kept = quarantine.afterCrash(CrashState.syncedOnly());
             run.ledger.make(Check.REPAIR_REPORT, () -> findings.keepsEvidence(repaired, kept, plans.size() > 1));
@@ -97,7 +96,7 @@ final class RepairCase {
             }
         });
         if (!spares && backups.isEmpty() && !salvages) {
-            run.ledger.make(Check.REPAIR_WARNINGS, () -> findings.warns(found));
+            run.ledger.make(Check.REPAIR_WARNINGS, findings::warns);
         }
         if (spares && damaged.lost.isEmpty() && plan.rebuild() != null) {
             run.ledger.make(Check.REPAIR_REPORT, findings::setsSparesAside);
@@ -136,12 +135,15 @@ final class RepairCase {
         }
     }
 
+    private boolean offersDiverged() {
+        return drill.diverged != null && !damaged.lostManifest;
+    }
+
     private void offerBackups() {
-        if (drill.diverged != null && !damaged.lostManifest) {
+        if (offersDiverged()) {
             run.log("offer the backup of a diverged copy");
             side.records(drill.diverged).forEach(record -> offer(record, false));
             backups.add(new Generation("diverged", run.host.access(drill.diverged)));
-            maySupplyBlobs = true;
         }
         for (int i = 0; i < drill.checkpoints.size(); i++) {
             DamagedFiles backup = new DamagedFiles(run, dice, side, drill.checkpoints.get(i));
@@ -154,12 +156,7 @@ final class RepairCase {
                 backup.loseManifest();
             }
             boolean proven = i < drill.ownCheckpoints && !backup.lostManifest;
-            for (Stored record : backup.all().filter(one -> !backup.isLost(one)).toList()) {
-                offer(record, proven);
-                if (backup.hasBlob(record.blob())) {
-                    suppliedBlobs.add(record.blob());
-                }
-            }
+            backup.all().filter(record -> !backup.isLost(record)).forEach(record -> offer(record, proven));
             Disks.list(backup.files, ".blob").stream().filter(backup::hasBlob).forEach(suppliedBlobs::add);
             backups.add(new Generation("backup " + i, run.host.access(backup.files)));
         }
@@ -340,7 +337,7 @@ final class RepairCase {
         if (side.drops && damaged.lostManifest && version == 0 && expected.versions[key] != side.versions[key]) {
             return true; // MERGED may list a drop that hides the older value
         }
-        if (maySupplyBlobs && expected.isLost(key) && version == side.versions[key]) {
+        if (!backups.isEmpty() && offersDiverged() && expected.isLost(key) && version == side.versions[key]) {
             return true;
         }
         boolean mayBeMerged = plans.stream()

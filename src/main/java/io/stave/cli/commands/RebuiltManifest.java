@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param intactSegments the number of segments that are listed as they are
  * @param lastVersion new writes get higher versions than this
  * @param missingSegments the number of lost segments whose keys are unknown
+ * @param endsAtBackup whether the newest segment comes from a backup, so that any later writes are lost
  */
 public record RebuiltManifest(
         String reason,
@@ -24,7 +25,8 @@ public record RebuiltManifest(
         List<Rebuild.Leftover> leftovers,
         List<ReportedKey> undecided,
         List<String> warnings,
-        int missingSegments) {
+        int missingSegments,
+ boolean endsAtBackup) {
 
     static @Nullable RebuiltManifest of(RepairPlan plan, ByteEncoding encoding) {
         Rebuild rebuild = plan.rebuild();
@@ -38,7 +40,7 @@ public record RebuiltManifest(
                 rebuild.leftovers(),
                 ReportedKey.of(rebuild.undecided(), encoding),
                 rebuild.warnings(),
-                rebuild.missingSegments());
+                rebuild.missingSegments(), rebuild.endsAtBackup());
     }
 
     void show(ReportPrinter printer, ByteEncoding encoding, int maxKeys) {

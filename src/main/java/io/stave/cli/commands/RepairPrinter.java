@@ -9,7 +9,6 @@ import io.stave.cli.terminal.Units;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.DesktopFiles;
 import io.stave.engine.repair.Damage;
-import io.stave.engine.repair.Rebuild;
 import io.stave.engine.repair.Repair;
 import java.io.File;
 import java.nio.file.Files;
@@ -161,7 +160,7 @@ final class RepairPrinter {
             total = "an unknown number of keys in " + Units.counted(unlisted, "segment")
                     + (found.lostKeys() == 0 ? "" : ", and " + total + " by name");
         }
-        if (found.manifest() != null && found.manifest().warnings().contains(Rebuild.END_FROM_BACKUP)) {
+        if (found.manifest() != null && found.manifest().endsAtBackup()) {
             total += ", and any writes after the backup";
         }
         if (!found.unconfirmed().isEmpty()) {

@@ -78,7 +78,7 @@ final class Mending {
                 mended.manifest().lastSealedSequence() > alone.manifest().lastSealedSequence();
         return rebuild == null || !later
                 ? mended
-                : mended.with(rebuild.withWarning(Rebuild.END_FROM_BACKUP), mended.unconfirmed());
+                : mended.with(rebuild.endingAtBackup(), mended.unconfirmed());
     }
 
     /** Segments that only a backup knows, and has no intact copy of, are searched for record by record. */

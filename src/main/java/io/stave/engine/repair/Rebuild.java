@@ -10,7 +10,9 @@ import java.util.stream.Stream;
  * @param leftovers the segments that move to quarantine and are not listed
  * @param undecided the puts that an unrecorded merge has dropped, for a reason that no file has. They are left absent
  * @param missingSegments the number of segments that are known to have existed, and of which not even a hint is left
+ * @param withoutFile the names of those, and of the ones that only a hint knows
  * @param unreadable the leftovers that have lost all their records, unless they never had any
+ * @param endsAtBackup whether the log has lost its end, of which a backup has only an earlier state
  * @param warnings what the files cannot rule out
  */
 public record Rebuild(
@@ -18,37 +20,41 @@ public record Rebuild(
         List<Leftover> leftovers,
         List<KeyRecord> undecided,
         int missingSegments,
+        List<String> withoutFile,
         List<String> unreadable,
+        boolean endsAtBackup,
         List<String> warnings) {
 
     /** The start of a warning, which goes on with file names. */
     public static final String MAY_BE_MERGED =
             "deleted or expired keys are back if a merge had removed these segments, which come from a backup: ";
 
-    /** A warning. */
-    public static final String END_FROM_BACKUP =
+    private static final String END_FROM_BACKUP =
             "the newest segment comes from a backup, so any writes after that backup are"
                     + " lost: their keys have older values, and deleted ones are back";
 
-    /** Whether the log is known to have lost its end, of which a backup has only an earlier state. */
-    public boolean endsAtBackup() {
-        return warnings.contains(END_FROM_BACKUP);
+    Rebuild endingAtBackup() {
+        return new Rebuild(reason, leftovers, undecided, missingSegments, withoutFile, unreadable, true, warnings)
+                .withWarning(END_FROM_BACKUP);
     }
 
     Rebuild withWarning(String warning) {
         List<String> all = Stream.concat(warnings.stream(), Stream.of(warning)).toList();
-        return new Rebuild(reason, leftovers, undecided, missingSegments, unreadable, all);
+        return new Rebuild(reason, leftovers, undecided, missingSegments, withoutFile, unreadable, endsAtBackup, all);
     }
 
-    /** Adds those of these segments that no warning names yet. */
+    /** Adds those of these segments that are not yet counted. */
     Rebuild withMissing(List<String> segments) {
         List<String> added = segments.stream()
-                .filter(name -> missingSegments == 0 || warnings.stream().noneMatch(known -> known.contains(name)))
+                .filter(name -> missingSegments == 0 || !(withoutFile.contains(name) || unreadable.contains(name)))
                 .toList();
-        return added.isEmpty()
-                ? this
-                : new Rebuild(reason, leftovers, undecided, missingSegments + added.size(), unreadable, warnings)
-                        .withWarning(missing(added));
+        if (added.isEmpty()) {
+            return this;
+        }
+        List<String> all = Stream.concat(withoutFile.stream(), added.stream()).toList();
+        int count = missingSegments + added.size();
+        return new Rebuild(reason, leftovers, undecided, count, all, unreadable, endsAtBackup, warnings)
+                .withWarning(missing(added));
     }
 
     static String missing(List<String> segments) {

@@ -25,6 +25,7 @@ import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.MergedFile;
+import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -108,8 +109,16 @@ final class RebuildInspection {
      * @throws CorruptionException if a segment was renamed or comes from another store or copy
      */
     static RepairPlan plan(StoreDirectory directory, String reason) throws IOException {
+        return plan(directory, reason, directory);
+    }
+
+    /** The same for a copy of the files of {@code original}. */
+    static RepairPlan plan(StoreDirectory directory, String reason, StoreDirectory original) throws IOException {
         RepairPlan plan =
                 new RebuildInspection(directory, SegmentDiscovery.of(directory).withNewestList()).plan(reason);
+        if (original.exists(StoreFiles.CHECKPOINT)) {
+            plan = plan.with(Objects.requireNonNull(plan.rebuild()).withWarning(RebuildWarnings.IS_CHECKPOINT), plan.unconfirmed());
+        }
         return plan.with(Losses.find(directory, plan, Set.of()));
     }
 
@@ -163,9 +172,9 @@ final class RebuildInspection {
                                 reason,
                                 List.copyOf(leftovers),
                                 undecided,
-                                warnings.missing().size(),
+                                warnings.missing().size(), warnings.namesWithoutFile(),
                                 unreadable.stream().map(LostDrops.Missing::name).toList(),
-                                warnings.list(damages, unreadable, lostDrops)),
+                                false, warnings.list(damages, unreadable, lostDrops)),
                         puts.stream().filter(put -> !merges.wasDropped(put)).toList())
                 .withLostDrops(lostDrops);
     }

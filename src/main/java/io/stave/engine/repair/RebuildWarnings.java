@@ -6,7 +6,6 @@ import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.segments.ManifestEditor;
-import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Collects the signs that a rebuilt MANIFEST may differ from the lost one. */
 final class RebuildWarnings {
+
+    static final String IS_CHECKPOINT = "the directory is marked as a checkpoint. If that was interrupted or copied in part,"
+                    + " it lacks segments, and may have lost far more keys than are listed";
 
     /** A crash skips more sequences than this, so a smaller gap was once filled. */
     private static final long MIN_SKIPPED_BY_CRASH = 1L << 21;
@@ -81,6 +83,10 @@ final class RebuildWarnings {
                 .toList();
     }
 
+    List<String> namesWithoutFile() throws IOException {
+        return withoutFile().stream().map(LostDrops.Missing::name).toList();
+    }
+
     private List<LostDrops.Missing> withoutFile() throws IOException {
         Map<Long, LostDrops.Missing> missing = new TreeMap<>();
         gaps.forEach(gap -> missing.put(gap.id(), gap));
@@ -115,8 +121,7 @@ final class RebuildWarnings {
     List<String> list(List<Damage> damages, List<LostDrops.Missing> unreadable, List<String> mayHaveHeldDrops)
             throws IOException {
         List<String> warnings = new ArrayList<>();
-        List<String> missing =
-                withoutFile().stream().map(LostDrops.Missing::name).toList();
+        List<String> missing = namesWithoutFile();
         if (merged == null) {
             warnings.add(
                     "there is no MERGED file, which is normal before the first merge and up to release 0.4."
@@ -147,10 +152,6 @@ final class RebuildWarnings {
         if (merged == null && files.writers().size() > 1) {
             warnings.add("the files were written by " + files.writers().size()
                     + " stores, which is expected only after a restore");
-        }
-        if (directory.exists(StoreFiles.CHECKPOINT)) {
-            warnings.add("the directory is marked as a checkpoint. If that was interrupted or copied in part,"
-                    + " it lacks segments, and may have lost far more keys than are listed");
         }
         return List.copyOf(warnings);
     }

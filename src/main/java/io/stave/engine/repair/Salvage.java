@@ -86,12 +86,12 @@ final class Salvage {
                 }
                 long next = RecordSearch.next(
                         file, segment.storeId(), segment.id(), at + 1, limit, maxSequenceField(length));
-                lost.add(new Damage.Range(at, Math.min(next, used)));
+                lose(at, Math.min(next, used));
                 return next;
             });
             lastDropSequence = walk.lastDropSequence();
             if (end != WHOLE_FILE && length < end) {
-                lost.add(new Damage.Range(Math.max(length, SegmentHeader.LENGTH), end));
+                lose(Math.max(length, SegmentHeader.LENGTH), end);
             }
             if (!segment.isSealed() && limit < length) {
                 long last = RecordSearch.dataEnd(file, 0);
@@ -103,7 +103,7 @@ final class Salvage {
     private void visit(SegmentWalk walk, RecordVisitor visitor, SegmentWalk.DamageHandler skip) throws IOException {
         for (RecordCursor record = walk.nextIntact(skip); record != null; record = walk.nextIntact(skip)) {
             if (record.compressed() && record.dictionary() == null) {
-                loseUndecodable(record);
+                lose(record.offset(), record.offset() + record.length()); // intact, but its dictionary is lost
             } else {
                 kept++;
                 visitor.record(record);
@@ -111,13 +111,10 @@ final class Salvage {
         }
     }
 
-    /** Counts an intact record as lost, because its dictionary is. Adjacent ones form a single range. */
-    private void loseUndecodable(RecordCursor record) {
-        long from = record.offset();
-        if (!lost.isEmpty() && lost.get(lost.size() - 1).to() == from) {
-            from = lost.remove(lost.size() - 1).from();
-        }
-        lost.add(new Damage.Range(from, record.offset() + record.length()));
+    /** Joins adjacent ranges, since one lost record may span both. */
+    private void lose(long from, long to) {
+        boolean adjacent = !lost.isEmpty() && lost.get(lost.size() - 1).to() == from;
+        lost.add(new Damage.Range(adjacent ? lost.remove(lost.size() - 1).from() : from, to));
     }
 
     /** Returns the segment's dictionary, or null if it is uncompressed or the dictionary is lost. */

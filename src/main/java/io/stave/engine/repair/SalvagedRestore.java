@@ -71,7 +71,7 @@ public final class SalvagedRestore {
             RepairPlan plan = Mending.plan(
                     directory,
                     files -> manifest == null
-                            ? RebuildInspection.plan(files, "the backup has none that is intact")
+                            ? RebuildInspection.plan(files, "the backup has none that is intact", source.files())
                             : RepairInspection.plan(files, manifest),
                     manifest == null ? markLater(others, source) : others);
             progress.planned(plan);

@@ -105,6 +105,17 @@ class LostDropTest extends RepairedStores {
     }
 
     @Test
+    void dropThatATruncationCutsInTwoIsOneLostRange() throws IOException {
+        Drop drop = dropBetweenPuts();
+        String home = SegmentNames.segment(drop.segmentId());
+        disk.damage(home, Arrays.copyOf(disk.content(home), (int) drop.offset() + drop.length() / 2));
+
+        RepairPlan plan = rebuild(disk);
+        assertEquals(1, plan.damages().get(0).lost().size(), "each part alone is too short for a drop");
+        assertSuspects(drop.segmentId(), plan);
+    }
+
+    @Test
     void segmentThatEndsBeforeItsSuccessorsLinkSaysIsReported() throws IOException {
         try (Stave store = open()) {
             store.dropPrefix(bytes("z"));

@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Compares what the repair of a {@link RepairCase} reports with what was done to the files: no less, and no more. */
-final class RepairFindings {
+final class ExpectedReport {
 
     private final RepairDrill drill;
     private final DamagedFiles damaged;
@@ -26,7 +26,7 @@ final class RepairFindings {
     private final boolean mayCut;
     private final boolean allNamed;
 
-    RepairFindings(RepairDrill drill, DamagedFiles damaged, RepairPlan plan) {
+    ExpectedReport(RepairDrill drill, DamagedFiles damaged, RepairPlan plan) {
         this.drill = drill;
         this.damaged = damaged;
         this.plan = plan;
@@ -173,7 +173,7 @@ final class RepairFindings {
     }
 
     /** For a repair without other files. */
-    void warns(long[] found) {
+    void warns() {
         for (String name : damaged.lost.keySet()) {
             warnsOfLostDrop(name);
         }
