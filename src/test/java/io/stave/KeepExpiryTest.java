@@ -1,5 +1,6 @@
 package io.stave;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -53,6 +54,14 @@ class KeepExpiryTest {
 
     private Instant expiry(byte[] key) {
         return store.getEntry(key).expiry();
+    }
+
+    @Test
+    void firstPutThatKeepsAnExpiryIsNotTakenForALaterKey() {
+        store.apply(new Batch().put(A, A, KEEP).put(B, B, KEEP));
+
+        assertArrayEquals(A, store.get(A));
+        assertArrayEquals(B, store.get(B));
     }
 
     @Test

@@ -70,13 +70,9 @@ public record BatchWrites(
             public void put(ByteBuffer key, ByteBuffer value, WriteOptions options) {
                 KeyBytes bytes = KeyBytes.of(key);
                 ByteBuffer reference = largeValues.stage(value);
-                request.add(Write.of(
-                        bytes,
-                        store.reads.fingerprint(bytes),
-                        value,
-                        reference,
-                        options.keepExpiry() ? nextKeptExpiry() : store.clock.expiry(options, now),
-                        durability));
+                // Before the fingerprint, which lasts only until this thread hashes another key.
+                long expiry = options.keepExpiry() ? nextKeptExpiry() : store.clock.expiry(options, now);
+                request.add(Write.of(bytes, store.reads.fingerprint(bytes), value, reference, expiry, durability));
             }
 
             private long nextKeptExpiry() {
