@@ -54,6 +54,18 @@ public final class SpaceRetries {
                 throw e;
             }
         }
+        try {
+            return borrow(request);
+        } catch (StoreFullException e) {
+            // An unsealed segment backs a smaller loan, since it may yet grow.
+            if (!request.wantsLoan() || merger.sealLog() != null) {
+                throw e;
+            }
+        }
+        return borrow(request);
+    }
+
+    private long borrow(WriteRequest request) {
         request.mayBorrow(true);
         try {
             return merger.lendSpace(() -> queue.write(request));

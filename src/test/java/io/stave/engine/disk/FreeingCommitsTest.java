@@ -111,6 +111,18 @@ class FreeingCommitsTest {
         }
     }
 
+    @Test
+    void longValueIsMovedAgainFromTheActiveSegment() {
+        try (Stave store = Engine.open(SmallDisk.of(16 << 20), AUTOMATIC, THREADED)) {
+            fillWith(store, () -> new byte[480_000]);
+            topUp(store);
+            for (int from = 0, to = MOVED; to < MOVED + 3; from = to++) {
+                assertTrue(store.apply(new Batch().delete(key(from)).put(key(to), new byte[480_000]))
+                        .applied());
+            }
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void longMoveBorrowsNothingThatNoMergeWouldReturn(boolean linked) {
