@@ -26,7 +26,7 @@ public record RebuiltManifest(
         List<ReportedKey> undecided,
         List<String> warnings,
         int missingSegments,
- boolean endsAtBackup) {
+        boolean endsAtBackup) {
 
     static @Nullable RebuiltManifest of(RepairPlan plan, ByteEncoding encoding) {
         Rebuild rebuild = plan.rebuild();
@@ -40,7 +40,8 @@ public record RebuiltManifest(
                 rebuild.leftovers(),
                 ReportedKey.of(rebuild.undecided(), encoding),
                 rebuild.warnings(),
-                rebuild.missingSegments(), rebuild.endsAtBackup());
+                rebuild.missingSegments(),
+                rebuild.endsAtBackup());
     }
 
     void show(ReportPrinter printer, ByteEncoding encoding, int maxKeys) {

@@ -76,9 +76,7 @@ final class Mending {
         Rebuild rebuild = mended.rebuild();
         boolean later =
                 mended.manifest().lastSealedSequence() > alone.manifest().lastSealedSequence();
-        return rebuild == null || !later
-                ? mended
-                : mended.with(rebuild.endingAtBackup(), mended.unconfirmed());
+        return rebuild == null || !later ? mended : mended.with(rebuild.endingAtBackup(), mended.unconfirmed());
     }
 
     /** Segments that only a backup knows, and has no intact copy of, are searched for record by record. */

@@ -117,7 +117,9 @@ final class RebuildInspection {
         RepairPlan plan =
                 new RebuildInspection(directory, SegmentDiscovery.of(directory).withNewestList()).plan(reason);
         if (original.exists(StoreFiles.CHECKPOINT)) {
-            plan = plan.with(Objects.requireNonNull(plan.rebuild()).withWarning(RebuildWarnings.IS_CHECKPOINT), plan.unconfirmed());
+            plan = plan.with(
+                    Objects.requireNonNull(plan.rebuild()).withWarning(RebuildWarnings.IS_CHECKPOINT),
+                    plan.unconfirmed());
         }
         return plan.with(Losses.find(directory, plan, Set.of()));
     }
@@ -172,9 +174,11 @@ final class RebuildInspection {
                                 reason,
                                 List.copyOf(leftovers),
                                 undecided,
-                                warnings.missing().size(), warnings.namesWithoutFile(),
+                                warnings.missing().size(),
+                                warnings.namesWithoutFile(),
                                 unreadable.stream().map(LostDrops.Missing::name).toList(),
-                                false, warnings.list(damages, unreadable, lostDrops)),
+                                false,
+                                warnings.list(damages, unreadable, lostDrops)),
                         puts.stream().filter(put -> !merges.wasDropped(put)).toList())
                 .withLostDrops(lostDrops);
     }

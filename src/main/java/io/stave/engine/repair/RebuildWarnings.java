@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 /** Collects the signs that a rebuilt MANIFEST may differ from the lost one. */
 final class RebuildWarnings {
 
-    static final String IS_CHECKPOINT = "the directory is marked as a checkpoint. If that was interrupted or copied in part,"
+    static final String IS_CHECKPOINT =
+            "the directory is marked as a checkpoint. If that was interrupted or copied in part,"
                     + " it lacks segments, and may have lost far more keys than are listed";
 
     /** A crash skips more sequences than this, so a smaller gap was once filled. */

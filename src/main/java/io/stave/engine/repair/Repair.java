@@ -102,7 +102,7 @@ public final class Repair {
     }
 
     /** A repair with the wrong backups would give up records that the right ones have. */
-    private static RepairPlan checkRelated(RepairPlan plan, Iterable<Generation> backups) throws IOException {
+    static RepairPlan checkRelated(RepairPlan plan, Iterable<Generation> backups) throws IOException {
         if (!plan.hasLosses() || !backups.iterator().hasNext()) {
             return plan;
         }

@@ -73,7 +73,7 @@ public final class SalvagedRestore {
                     files -> manifest == null
                             ? RebuildInspection.plan(files, "the backup has none that is intact", source.files())
                             : RepairInspection.plan(files, manifest),
-                    manifest == null ? markLater(others, source) : others);
+                    besides(source, others, manifest == null));
             progress.planned(plan);
             Repair.execute(directory, plan);
             target.finish();
@@ -81,15 +81,21 @@ public final class SalvagedRestore {
         }
     }
 
-    /** Without a MANIFEST, nothing else shows where the source ends. */
-    private static Iterable<Generation> markLater(Iterable<Generation> newestFirst, Generation source) {
+    /**
+     * Leaves out the source, whose bad sectors would fail a second read.
+     *
+     * @param marksLater without a MANIFEST, nothing else shows where the source ends
+     */
+    private static Iterable<Generation> besides(
+            Generation source, Iterable<Generation> newestFirst, boolean marksLater) {
         return () -> {
             boolean[] reached = {false};
             return StreamSupport.stream(newestFirst.spliterator(), false)
                     .map(other -> {
                         reached[0] |= other.name().equals(source.name());
-                        return new Generation(other.name(), other.files(), !reached[0]);
+                        return new Generation(other.name(), other.files(), marksLater && !reached[0]);
                     })
+                    .filter(other -> !other.name().equals(source.name()))
                     .iterator();
         };
     }

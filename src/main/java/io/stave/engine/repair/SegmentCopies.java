@@ -4,6 +4,7 @@ import io.stave.CorruptionException;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.Stamp;
+import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.FileHeader;
@@ -15,6 +16,7 @@ import io.stave.engine.segments.SegmentIdentity;
 import io.stave.engine.segments.SegmentVerifier;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.List;
@@ -58,6 +60,9 @@ final class SegmentCopies {
         }
         List<Damage.Range> ranges = new ArrayList<>(damage.lost());
         if (own == null) {
+            if (!Stamp.isConfirmed(listed.stamp()) && isOfFork(store, manifest, damage, generation)) {
+                return null;
+            }
             ranges.add(new Damage.Range(0, SegmentHeader.LENGTH));
         }
         // The copy may be damaged elsewhere, or date from when the segment was shorter.
@@ -84,6 +89,27 @@ final class SegmentCopies {
             }
         }
         return null;
+    }
+
+    /** For a segment whose nonce is lost. A fork's header would fit its records, and no digest covers that. */
+    private static boolean isOfFork(StoreDirectory store, Manifest manifest, Damage damage, Generation generation)
+            throws IOException {
+        Manifest saved = generation.manifest();
+        if (damage.kept() == 0) {
+            // A digest decides by itself, even if the backup has diverged later.
+            return damage.segment().digest() == 0 && saved != null && hasDiverged(store, generation, saved);
+        }
+        // Two histories differ most likely at the end.
+        long[] last = new long[2];
+        damage.salvage(store, manifest.sequenceCeiling()).walk(record -> {
+            last[0] = record.offset();
+            last[1] = RecordFormat.storedChecksum(record.buffer(), record.position());
+        });
+        ByteBuffer head = ByteBuffer.allocate(RecordFormat.HEADER_LENGTH).order(ByteOrder.LITTLE_ENDIAN);
+        try (ReadableFile copy = generation.files().open(damage.file())) {
+            copy.read(head, last[0]);
+        }
+        return !head.hasRemaining() && RecordFormat.storedChecksum(head, 0) != last[1];
     }
 
     /** A segment may be in the plan only because it was once damaged, or repeats records. */

@@ -15,6 +15,7 @@ import io.stave.engine.backup.SimulatedRestore;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.Keys;
 import io.stave.engine.model.SimulatedProcess;
@@ -80,6 +81,29 @@ class LostSegmentRebuildTest {
         RepairPlan plan = SimulatedRepair.run(disk, quarantine, List.of(new Generation("backup", backup)), any -> {});
 
         assertEquals(1, plan.rebuild().missingSegments());
+        try (Stave store = Engine.open(new SimulatedProcess(disk), OPTIONS, INLINE)) {
+            assertArrayEquals(Keys.value(2, 100), store.get(Keys.key(2)));
+        }
+    }
+
+    @Test
+    void backupOfAForkSuppliesNoHeader() throws IOException {
+        put(disk, 1);
+        SimulatedDirectory fork = disk.afterCrash(CrashState.everything());
+        put(disk, 2);
+        put(fork, 3);
+        SimulatedDirectory backup = new SimulatedDirectory();
+        String newest;
+        try (Stave store = Engine.open(new SimulatedProcess(fork), OPTIONS, INLINE)) {
+            StoreInternals.checkpoint(store, backup);
+            newest = store.stats().segments().get(1).fileName();
+        }
+        disk.flip(newest, 20);
+        disk.delete(ManifestFile.NAME);
+
+        RepairPlan plan = SimulatedRepair.run(disk, quarantine, List.of(new Generation("backup", backup)), any -> {});
+
+        assertEquals(List.of(), plan.copies());
         try (Stave store = Engine.open(new SimulatedProcess(disk), OPTIONS, INLINE)) {
             assertArrayEquals(Keys.value(2, 100), store.get(Keys.key(2)));
         }

@@ -2,6 +2,7 @@ package io.stave.engine.repair;
 
 import io.stave.engine.io.StoreDirectory;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -33,5 +34,14 @@ public final class SimulatedRepair {
         announce.accept(plan);
         Repair.execute(store, quarantine, plan);
         return plan;
+    }
+
+    /** Throws if the plan has losses, and all backups are of another store. */
+    public static void checkRelated(RepairPlan plan, Iterable<Generation> backups) {
+        try {
+            var unused = Repair.checkRelated(plan, backups);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 }
