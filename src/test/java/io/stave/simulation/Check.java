@@ -15,6 +15,10 @@ enum Check {
     EXPIRY(50),
     /** Writes that wait for an fsync share it, are limited, and are seen by conditions but not by reads. */
     PENDING_WRITES(99),
+    /** Concurrent writes share groups, keep their order, show atomically, and learn their outcome. */
+    GROUPS(99),
+    /** The log fills its segments, syncs and seals them in time, and undoes a failed append. */
+    LOG_SEGMENTS(99),
     /** In a drill, exactly the blobs and uploads that are needed have files. */
     BLOB_FILES(99),
     SNAPSHOT(80),
@@ -77,6 +81,8 @@ enum Check {
     MENDED(95),
     /** In a drill, an open cuts, deletes, keeps and reports exactly what it should. */
     EXACT_RECOVERY(99),
+    /** The image, the hints and the segments give the same store, which works while its keydir is loaded. */
+    REOPEN(99),
     /** An open refuses damaged files and leaves them alone, or serves no wrong value. */
     DAMAGED_OPEN(80),
     /** A repair loses only what the damaged bytes held, and reports each difference that it can know. */
@@ -113,6 +119,14 @@ enum Check {
     ENCODING(30),
     /** The documented way out of a full disk works. */
     FULL_DISK(20),
+    /** In a drill, a full disk refuses exactly the writes that it should, each of them alone. */
+    ADMISSION(99),
+    /** Merges make room for those that were refused or free space. */
+    RELIEF(99),
+    /** Merges of linked segments, and decompression, do not fill the disk. */
+    GROWTH(99),
+    /** An open does the work that earlier processes have left, but only once they have left enough. */
+    BACKLOG(99),
     /** The directory never exceeds {@code maxDiskBytes}. */
     DISK_LIMIT(99),
     /** A write that does not fit fails no other. */

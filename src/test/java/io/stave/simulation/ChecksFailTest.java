@@ -149,6 +149,13 @@ class ChecksFailTest {
                     case CONFLICT ->
                         () -> withLie("runInTransaction", (store, in, truth) -> null, Operation.CONFLICT_DRILL);
                     case RETENTION -> () -> withStatsOfTheMainStore("stats", Operation.RETENTION_DRILL);
+                    case ADMISSION -> () -> withStatsOfTheMainStore("stats", Operation.ADMISSION_DRILL);
+                    case RELIEF -> () -> withStatsOfTheMainStore("stats", Operation.RELIEF_DRILL);
+                    case GROWTH -> () -> withStatsOfTheMainStore("stats", Operation.GROWTH_DRILL);
+                    case BACKLOG -> () -> withLie("merge", (store, in, truth) -> null, Operation.BACKLOG_DRILL);
+                    case GROUPS -> () -> withStatsOfTheMainStore("stats", Operation.GROUP_DRILL);
+                    case REOPEN -> () -> withStatsOfTheMainStore("stats", Operation.REOPEN_DRILL);
+                    case LOG_SEGMENTS -> () -> withStatsOfTheMainStore("stats", Operation.LOG_DRILL);
                     case LAST_COPY -> this::loseTheBackupsFiles;
                     case STRAY_FILE -> this::hideAStrayFile;
                     case FOREIGN_FILE ->

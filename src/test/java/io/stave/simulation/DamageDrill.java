@@ -45,8 +45,7 @@ final class DamageDrill implements StoreListener {
             side.open();
             side.work(30 + dice.below(40));
             side.put(side.anyKey(), 100);
-            side.checkpoint(); // seals the log
-            run.idle(Duration.ofSeconds(2));
+            side.seal();
             dice.<Runnable>of(drill::read, drill::scrub).run();
         }
     }
@@ -114,12 +113,7 @@ final class DamageDrill implements StoreListener {
         List<String> blobs = side.liveBlobs(side.files);
         boolean inBlob = live && !blobs.isEmpty() && dice.oneIn(2);
         String file = inBlob ? dice.among(blobs) : victim.file();
-        side.options = side.options
-                .scrubPeriod(PERIOD)
-                .mergePolicy(
-                        merges
-                                ? PolicyDrill.LAX
-                                : MergePolicy.manual());
+        side.options = side.options.scrubPeriod(PERIOD).mergePolicy(merges ? PolicyDrill.LAX : MergePolicy.manual());
         side.settings = side.settings.withScrub(new ScrubSettings(0, dice.of(256, 1 << 10, 64 << 10)));
         side.reopen();
         run.idle(Duration.ofMillis(dice.upTo(15_000)));

@@ -91,9 +91,20 @@ final class Disks {
         return -1;
     }
 
-    static void delete(SimulatedDirectory disk, String name) {
+    static SimulatedDirectory copy(SimulatedDirectory disk) {
+        return disk.afterCrash(CrashState.everything());
+    }
+
+    /** Replaces a file, or adds it. */
+    static void copy(SimulatedDirectory from, SimulatedDirectory to, String name) {
+        to.damage(name, read(from, name));
+    }
+
+    static void delete(SimulatedDirectory disk, String... names) {
         try {
-            disk.delete(name);
+            for (String name : names) {
+                disk.delete(name);
+            }
             disk.forceNames();
         } catch (IOException e) {
             throw new UncheckedIOException(e);

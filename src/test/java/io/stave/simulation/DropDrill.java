@@ -34,9 +34,9 @@ final class DropDrill {
             side.settings = side.settings.withDropStepKeys(dice.of(2, 16)); // a drop of one step is cheap anyway
             side.open();
             side.putAll(VALUE_LENGTH);
-            side.checkpoint(); // seals the log
-            run.idle(Duration.ofSeconds(2));
-            run.ledger.make(Check.DROP_COST, dice.of(drill::dropMost, drill::dropUnderSnapshot, drill::delayGarbage));
+            side.seal();
+            run.ledger.make(
+                    Check.DROP_COST, run.inTurn(dice, drill::dropMost, drill::dropUnderSnapshot, drill::delayGarbage));
             side.check();
             side.reopen();
             side.check();

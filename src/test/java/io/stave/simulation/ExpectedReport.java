@@ -93,6 +93,14 @@ final class ExpectedReport {
         }
     }
 
+    void agreesWith(RepairPlan dryRun) {
+        assertEquals(
+                plan.damages().stream().map(Damage::file).toList(),
+                dryRun.damages().stream().map(Damage::file).toList());
+        assertEquals(plan.losses().versions(), dryRun.losses().versions());
+        assertEquals(plan.mayHaveHeldDrops(), dryRun.mayHaveHeldDrops());
+    }
+
     /** For a repair without other files. */
     void locatesDamage() {
         assertEquals(damaged.lostManifest, plan.rebuild() != null, "the MANIFEST is rebuilt");

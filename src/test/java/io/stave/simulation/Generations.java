@@ -226,7 +226,7 @@ final class Generations {
             Injury injury = new Injury(run, damaged, dice);
             RepairPlan plan = SalvagedRestore.run(
                     new Generation(id, run.host.access(damaged)),
-                    mends ? all() : List.of(),
+                    mends ? withIntactTwin(id) : List.of(),
                     run.host.access(restored),
                     (done, total) -> {});
             restored = restored.afterCrash(CrashState.syncedOnly());
@@ -241,6 +241,18 @@ final class Generations {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** Only the downloaded copy is damaged, so the repository's stands for a second backup of the same state. */
+    private List<Generation> withIntactTwin(String id) throws IOException {
+        List<Generation> generations = new ArrayList<>();
+        for (Generation generation : all()) {
+            generations.add(generation);
+            if (generation.name().equals(id)) {
+                generations.add(new Generation("a twin of " + id, generation.files()));
+            }
+        }
+        return generations;
     }
 
     private SimulatedDirectory download(String id) throws IOException {

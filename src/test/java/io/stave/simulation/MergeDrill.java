@@ -7,10 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.Compression;
 import io.stave.MergePlan;
 import io.stave.MergeReport;
+import io.stave.Options;
+import io.stave.RecoveryReport;
 import io.stave.SegmentStats;
+import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.StoreListener;
 import io.stave.WriteOptions;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.simulation.DamagedFiles.Stored;
 import java.nio.ByteBuffer;
@@ -18,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -35,6 +40,7 @@ final class MergeDrill implements StoreListener {
     private final Dice dice;
     private final SideStore side;
     private final List<MergeReport> heard = new ArrayList<>();
+    private boolean hintsAreIntact = true;
 
     private MergeDrill(Simulation run, Dice dice, SideStore side) {
         this.run = run;
@@ -48,6 +54,10 @@ final class MergeDrill implements StoreListener {
             side.options = side.options.listener(drill);
             if (dice.oneIn(3)) {
                 drill.compress();
+                return;
+            }
+            if (dice.oneIn(6)) {
+                drill.mergeManyKeys();
                 return;
             }
             side.blobs = dice.oneIn(3);
@@ -68,8 +78,7 @@ final class MergeDrill implements StoreListener {
         if (dice.oneIn(2)) {
             side.reopen();
         }
-        side.checkpoint(); // seals the log
-        run.idle(Duration.ofSeconds(1));
+        side.seal();
         Stave store = side.store();
         List<Stored> records = side.records(side.files);
         List<SegmentStats> segments = store.stats().segments();
@@ -86,6 +95,7 @@ final class MergeDrill implements StoreListener {
         unreadable.forEach(id -> side.process().unreadable.add(SegmentNames.segment(id)));
         List<String> hints = Disks.list(side.files, ".hint");
         boolean damagesHint = !hints.isEmpty() && dice.oneIn(3);
+        hintsAreIntact &= !damagesHint;
         if (damagesHint) {
             run.repairs.flip(side.files, dice.among(hints), dice);
         }
@@ -102,7 +112,17 @@ final class MergeDrill implements StoreListener {
                             .map(one -> report.inputs().equals(one.inputs()) ? report : one)
                             .toList());
             checkReport(report, plan, records, segments);
+            checkTombstones(report, records);
         });
+        if (unreadable.isEmpty() && hintsAreIntact) {
+            run.ledger.make(
+                    Check.MERGE_FORECAST,
+                    () -> assertTrue(
+                            report.bytesReclaimed()
+                                    >= plan.reclaimableBytes()
+                                            - 80L * plan.inputs().size(),
+                            () -> plan + ", but " + report));
+        }
         if (all && unreadable.isEmpty()) {
             run.ledger.make(Check.MERGE_GARBAGE, () -> {
                 assertTrue(side.records(side.files).stream().allMatch(one -> side.isLive(one) || one.sequence() == 0));
@@ -174,6 +194,66 @@ final class MergeDrill implements StoreListener {
         checkOutputs(read, written, report.outputs().size());
     }
 
+    /** A tombstone stays only if its key is absent, and another segment has an older record of it (I6). */
+    private void checkTombstones(MergeReport report, List<Stored> before) {
+        Set<String> inputs = report.inputs().stream().map(SegmentNames::segment).collect(Collectors.toSet());
+        for (long output :
+                hintsAreIntact && report.unreadableSegments().isEmpty() ? report.outputs() : List.<Long>of()) {
+            for (Stored kept : DamagedFiles.parse(side, side.files, SegmentNames.segment(output))) {
+                int key = kept.record().first();
+                boolean shadows = side.versions[key] == 0
+                        && before.stream()
+                                .anyMatch(older -> !inputs.contains(older.file())
+                                        && older.appliesTo(key)
+                                        && older.sequence() < kept.sequence());
+                assertTrue(kept.kind() != RecordKind.TOMBSTONE || shadows, () -> kept + " shadows nothing");
+            }
+        }
+    }
+
+    /** So many that a round takes several batches, and the hint of an output several runs. */
+    private void mergeManyKeys() {
+        try (SideStore many = new SideStore(run, dice, 900)) {
+            many.open();
+            IntStream.range(0, 18).forEach(i -> many.putBatch(50 * i, 50 * i + 50, dice.below(5)));
+            many.seal();
+            List<Long> older = many.store().stats().segments().stream()
+                    .map(SegmentStats::id)
+                    .toList();
+            for (int i = 0; i < 16; i++) {
+                many.apply(Stream.generate(many::anyKey).limit(40).toList(), Map.of(many.anyKey(), 1));
+            }
+            many.seal();
+            boolean all = dice.oneIn(2);
+            MergeReport report = many.store()
+                    .merge(many.store().stats().segments().stream()
+                            .map(SegmentStats::id)
+                            .filter(id -> all || !older.contains(id) || id % 2 == 0)
+                            .toList());
+            many.check();
+            Stats stats = many.store().stats();
+            many.reopen();
+            many.check();
+            run.ledger.make(Check.MERGE_REPORT, () -> {
+                RecoveryReport recovery = many.store().recoveryReport();
+                assertEquals(0, recovery.segmentsScanned(), recovery::toString);
+                assertEquals(
+                        stats.space().liveBytes(), many.store().stats().space().liveBytes());
+                assertEquals(all, report.tombstonesKept() == 0, report::toString);
+            });
+            many.apply(IntStream.range(0, 100).map(i -> 9 * i).boxed().toList(), Map.of());
+            many.seal();
+            List<SegmentStats> segments = many.store().stats().segments();
+            many.store()
+                    .merge(segments.stream()
+                            .filter(segment -> segment.minVersion() > stats.lastVersion())
+                            .map(SegmentStats::id)
+                            .toList());
+            many.reopen();
+            many.check(); // the filters of the first outputs have kept these tombstones
+        }
+    }
+
     /** They keep the order of each input, on which the change feed relies, and all but the last are full. */
     private static void checkOutputs(List<Stored> read, List<Stored> written, int outputs) {
         List<Long> order = written.stream().map(Stored::sequence).toList();
@@ -193,7 +273,8 @@ final class MergeDrill implements StoreListener {
 
     /** Only a dictionary can compress these values. Once half of them are deleted, it must not keep their content. */
     private void compress() {
-        side.options = side.options.segmentLength(dice.of(16 << 10, 64 << 10)).compression(Compression.ZSTD);
+        Options withoutSetting = side.options.segmentLength(dice.of(16 << 10, 64 << 10));
+        side.options = withoutSetting.compression(Compression.ZSTD);
         Stave store = side.open();
         Random random = new Random(dice.seed());
         byte[][] templates = new byte[2][TEMPLATE_LENGTH];
@@ -211,11 +292,17 @@ final class MergeDrill implements StoreListener {
             assertTrue(store.merge().isEmpty(), "a second merge has work");
         });
         if (dice.oneIn(2)) {
+            // Without a setting, a store stays compressed.
+            side.options = dice.oneIn(2) ? side.options : withoutSetting;
             side.reopen();
         }
         IntStream.range(0, KEYS / 2).forEach(i -> side.delete(2 * i));
         side.store().merge();
         side.check();
+        run.ledger.make(Check.ENCODING, () -> {
+            Stats.Space space = side.store().stats().space();
+            assertTrue(space.diskBytes() < 0.5 * plain, space::toString);
+        });
         side.close();
         byte[] deleted = Arrays.copyOfRange(templates[0], 100, 120);
         run.ledger.make(Check.MERGE_GARBAGE, () -> Disks.list(side.files, "")

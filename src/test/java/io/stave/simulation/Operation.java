@@ -3,7 +3,6 @@ package io.stave.simulation;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Duration;
-import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -112,12 +111,32 @@ enum Operation {
     TORN_LOG_DRILL(2, TornLogDrill::run),
     BLOB_DRILL(1, BlobDrill::run),
     DAMAGE_DRILL(3, DamageDrill::run),
-    BACKUP_DRILL(1, BackupDrill::run);
+    BACKUP_DRILL(1, BackupDrill::run),
+    ADMISSION_DRILL(3, AdmissionDrill::run),
+    RELIEF_DRILL(3, ReliefDrill::run),
+    GROWTH_DRILL(2, GrowthDrill::run),
+    BACKLOG_DRILL(2, BacklogDrill::run),
+    CLOCK_DRILL(2, ClockDrill::run),
+    GROUP_DRILL(3, GroupDrill::run),
+    PACE_DRILL(4, PaceDrill::run),
+    REOPEN_DRILL(1, ReopenDrill::run),
+    REFUSAL_DRILL(1, RefusalDrill::run),
+    LEFTOVER_DRILL(2, LeftoverDrill::run),
+    UPDATE_DRILL(2, UpdateDrill::run),
+    RESTORE_DRILL(2, RestoreDrill::run),
+    MEND_DRILL(2, MendDrill::run),
+    MIX_UP_DRILL(1, MixUpDrill::run),
+    LOST_DROP_DRILL(1, LostDropDrill::run),
+    SALVAGE_DRILL(1, SalvageDrill::run),
+    LOG_DRILL(3, LogDrill::run),
+    PURGE_DRILL(2, PurgeDrill::run),
+    BLOB_FAULT_DRILL(1, BlobFaultDrill::run),
+    SCRUB_DRILL(1, ScrubDrill::run);
 
-    /** Each of these is a run of its own. They are listed as often as their weight says. */
-    static final List<Operation> DRILLS = Stream.of(values())
-            .filter(Operation::isDrill)
-            .flatMap(drill -> Collections.nCopies(drill.weight, drill).stream())
+    /** Each of these is a run of its own. They are listed in rounds, as often as their weight says. */
+    static final List<Operation> DRILLS = IntStream.range(0, REPAIR_DRILL.weight)
+            .boxed()
+            .flatMap(round -> Stream.of(values()).filter(drill -> drill.isDrill() && drill.weight > round))
             .toList();
 
     /** All others. */
@@ -180,7 +199,7 @@ enum Operation {
             case KEEP_SCANNING, COMMANDS -> configuration.expiringPercent() == 0;
             case OPERATOR -> Operator.suits(configuration);
             case LOSE_CACHES, SHORT_PROCESS -> configuration.savesImage();
-            case INTERVAL, WRITE_DRILL -> configuration.stallRate() == 0;
+            case INTERVAL, WRITE_DRILL, GROUP_DRILL, PACE_DRILL, LOG_DRILL -> configuration.stallRate() == 0;
             case MANY_CHECKPOINTS -> configuration.keys() <= 40 && configuration.valueLength() <= 600;
             case FOLLOW -> configuration.keepsChanges();
             default -> true;

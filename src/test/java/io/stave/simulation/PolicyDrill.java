@@ -18,7 +18,6 @@ import java.util.stream.IntStream;
 final class PolicyDrill {
 
     private static final int KEYS = 100;
-    private static final int SHORT_PROCESSES = 30;
     private static final Duration SETTLE = Duration.ofSeconds(20);
 
     /** Asks for no merge. */
@@ -38,14 +37,14 @@ final class PolicyDrill {
     static void run(Simulation run, Dice dice) {
         try (SideStore side = new SideStore(run, dice, KEYS)) {
             PolicyDrill drill = new PolicyDrill(run, dice, side);
-            dice.<Runnable>of(
+            run.inTurn(
+                            dice,
                             drill::limits,
                             drill::limits,
                             drill::limits,
                             drill::window,
                             drill::deleteAll,
-                            drill::unreadable,
-                            drill::shortProcesses)
+                            drill::unreadable)
                     .run();
             side.check();
         }
@@ -174,29 +173,11 @@ final class PolicyDrill {
             IntStream.range(0, KEYS).forEach(side::delete);
             run.idle(Duration.ofSeconds(dice.of(0, 2)));
         }
-        side.checkpoint(); // seals the log
+        side.seal();
         run.idle(SETTLE);
         Stats.Space space = side.store().stats().space();
         run.ledger.make(
                 Check.MERGE_POLICY,
                 () -> assertTrue(space.diskBytes() <= 2 * SideStore.SEGMENT_LENGTH, space::toString));
-    }
-
-    /** Each ends before its background work does, so now and then an open must do that. */
-    private void shortProcesses() {
-        side.options = side.options.mergePolicy(MergePolicy.automatic().smallSegments(4));
-        int length = dice.of(50, 400, 1000);
-        int most = 0;
-        for (int i = 0; i < SHORT_PROCESSES; i++) {
-            side.open();
-            side.put(dice.below(3), length);
-            side.kill();
-            most = Math.max(most, Disks.manifest(side.files).segments().size());
-        }
-        int segments = most;
-        run.ledger.make(Check.MERGE_POLICY, () -> assertTrue(segments <= 24, () -> segments + " segments pile up"));
-        side.open();
-        run.idle(SETTLE);
-        run.ledger.make(Check.IDLE_FILES, () -> assertFalse(side.files.has("BACKLOG"), "BACKLOG stays"));
     }
 }

@@ -15,11 +15,14 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** One process's access to a simulated disk. Each call takes time, and the process can die before any of them. */
@@ -36,8 +39,22 @@ final class ProcessDirectory implements StoreDirectory {
     /** The files that cannot be opened for reading. Their mappings still work. */
     final Set<String> unreadable = new HashSet<>();
 
+    /** For some files, the offset of a page that cannot be read. */
+    final Map<String, Integer> badSectors = new HashMap<>();
+
+    /** Receives the name of the file of each read. */
+    Consumer<String> onRead = name -> {};
+
     /** Lets a drill count or delay the fsyncs of segments. */
     Runnable beforeSegmentSync = () -> {};
+
+    // These select the files for which such a call fails.
+    Predicate<String> refusesToCreate = name -> false;
+    Predicate<String> refusesToDelete = name -> false;
+
+    /** Null for the disk that the run's configuration describes. */
+    @Nullable
+    SmallVolume volume;
 
     private final SimulatedDirectory disk;
     private final Hardware hardware;
@@ -106,6 +123,12 @@ final class ProcessDirectory implements StoreDirectory {
         root.callsLeft--;
     }
 
+    private static void failIf(boolean fails, String name) throws IOException {
+        if (fails) {
+            throw new IOException(name + ": Input/output error");
+        }
+    }
+
     private <T> T hold(T resource, String description) {
         open.put(resource, description);
         return resource;
@@ -131,6 +154,7 @@ final class ProcessDirectory implements StoreDirectory {
     @Override
     public WritableFile create(String name) throws IOException {
         enter(Call.CREATE, name, 0);
+        failIf(refusesToCreate.test(name), name);
         return hold(new Output(disk.create(name)), name);
     }
 
@@ -168,11 +192,14 @@ final class ProcessDirectory implements StoreDirectory {
     }
 
     @Override
+    public boolean isLinked(String name) {
+        return volume != null && volume.isLinked(name);
+    }
+
+    @Override
     public ReadableFile open(String name) throws IOException {
         enter(Call.OPEN, name, 0);
-        if (unreadable.contains(name)) {
-            throw new IOException(name + ": Input/output error");
-        }
+        failIf(unreadable.contains(name), name);
         return hold(new Input(disk.open(name)), name);
     }
 
@@ -194,10 +221,14 @@ final class ProcessDirectory implements StoreDirectory {
     @Override
     public boolean delete(String name) throws IOException {
         enter(Call.DELETE, name, 0);
+        failIf(refusesToDelete.test(name), name);
         boolean deleted = disk.delete(name);
         hardware.linked(disk, name, null);
         if (deleted) {
             changed(name);
+        }
+        if (volume != null) {
+            volume.deleted(name);
         }
         return deleted;
     }
@@ -248,7 +279,7 @@ final class ProcessDirectory implements StoreDirectory {
     public long totalBytes() throws IOException {
         enter(Call.SPACE, "", 0);
         disk.totalBytes(); // may fail
-        return hardware.volumeBytes();
+        return volume == null ? hardware.volumeBytes() : SmallVolume.BYTES;
     }
 
     @Override
@@ -260,6 +291,11 @@ final class ProcessDirectory implements StoreDirectory {
     /** The disk outlives the process. */
     @Override
     public void close() {}
+
+    private static ByteBuffer anonymous(ByteBuffer owner) {
+        String text = StandardCharsets.UTF_8.decode(owner).toString();
+        return StandardCharsets.UTF_8.encode(text.replaceFirst("pid=\\d+\nhost=.*", "pid=0\nhost=simulated"));
+    }
 
     private final class Output implements WritableFile {
         private final WritableFile file;
@@ -277,9 +313,7 @@ final class ProcessDirectory implements StoreDirectory {
         public void write(ByteBuffer source, long position) throws IOException {
             enter(Call.WRITE, name(), position);
             // It names the real process and host, on whose lengths the free space must not depend.
-            boolean owner = name().equals(StoreFiles.OWNER) && source.remaining() > 20;
-            file.write(
-                    owner ? ByteBuffer.wrap("pid=0\n".repeat(20).getBytes(StandardCharsets.UTF_8)) : source, position);
+            file.write(name().equals(StoreFiles.OWNER) ? anonymous(source) : source, position);
             hardware.grown(ProcessDirectory.this);
         }
 
@@ -332,6 +366,9 @@ final class ProcessDirectory implements StoreDirectory {
         @Override
         public int read(ByteBuffer target, long position) throws IOException {
             hardware.call(Call.READ, name(), position);
+            onRead.accept(name());
+            Integer bad = badSectors.get(name());
+            failIf(bad != null && position < bad + 4096 && position + target.remaining() > bad, name());
             return file.read(target, position);
         }
 

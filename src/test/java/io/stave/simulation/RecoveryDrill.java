@@ -161,6 +161,10 @@ final class RecoveryDrill {
                 damaged.add(hint);
             }
         }
+        if (!hints.isEmpty() && dice.oneIn(3)) { // its entries are still used, and then it is rebuilt
+            String hint = dice.among(hints);
+            files.flip(hint, Disks.read(files, hint).length - 1);
+        }
         String table = tables.isEmpty() || dice.oneIn(3) ? "" : dice.among(tables);
         if (!table.isEmpty()) {
             run.repairs.flip(files, table, dice);
@@ -230,13 +234,16 @@ final class RecoveryDrill {
         added.forEach(name -> files.damage(name, Disks.read(earlier, name)));
         files.damage("MANIFEST.tmp", new byte[10]);
         files.damage("notes.txt", new byte[10]);
+        files.damage("KEYDIR", new byte[10]);
         List<String> segments =
                 added.stream().filter(name -> name.endsWith(".seg")).toList();
         RecoveryReport report = open(files, killed ? List.of() : segments);
-        assertTrue(files.has("notes.txt") && !files.has("MANIFEST.tmp"));
+        assertTrue(files.has("notes.txt") && !files.has("MANIFEST.tmp") && !files.has("KEYDIR"));
         boolean kept = !killed && !segments.isEmpty();
         added.forEach(name -> assertEquals(kept, files.has(name), name));
-        assertTrue(kept || report.strayFilesDeleted().containsAll(segments), report::toString);
+        assertTrue(
+                kept || report.strayFilesDeleted().containsAll(report.keydirRestored() ? segments : added),
+                report::toString);
         if (kept) { // also after a crash
             ProcessDirectory process = run.host.access(files);
             try (Stave store = Engine.open(process, side.options, side.settings)) {
@@ -326,13 +333,18 @@ final class RecoveryDrill {
     }
 
     private void assertRefused(SimulatedDirectory files, String culprit) {
+        assertEquals(culprit, refusal(run, side, files).file());
+    }
+
+    /** Returns the exception of an open that must fail, change no file, and hold nothing. */
+    static CorruptionException refusal(Simulation run, SideStore side, SimulatedDirectory files) {
         Map<String, ByteBuffer> before = Disks.contents(files);
         ProcessDirectory process = run.host.access(files);
         CorruptionException refusal =
                 assertThrows(CorruptionException.class, () -> Engine.open(process, side.options, side.settings)
                         .close());
-        assertEquals(culprit, refusal.file());
         assertEquals(before, Disks.contents(files));
         assertEquals(List.of(), process.held());
+        return refusal;
     }
 }

@@ -79,9 +79,14 @@ final class RepairCase {
         }
         SimulatedDirectory before = damaged.files.afterCrash(CrashState.everything());
         boolean salvages = !drill.killed && !spares && backups.isEmpty() && dice.oneIn(6);
+        boolean alone = !spares && backups.isEmpty();
+        RepairPlan foreseen = alone && dice.oneIn(4) ? new Repairer(run, side).dryRun(before) : null;
         SimulatedDirectory repaired = salvages ? salvage(before) : repair(before);
         RepairPlan plan = plans.get(0);
         ExpectedReport findings = new ExpectedReport(drill, damaged, plan);
+        if (foreseen != null && !salvages) {
+            run.ledger.make(Check.REPAIR_REPORT, () -> findings.agreesWith(foreseen));
+        }
         if (!salvages) {
             SimulatedDirectory kept = quarantine.afterCrash(CrashState.syncedOnly());
             run.ledger.make(Check.REPAIR_REPORT, () -> findings.keepsEvidence(repaired, kept, plans.size() > 1));
@@ -90,12 +95,12 @@ final class RepairCase {
         ExpectedRepair expected = expected(this::isGone);
         run.ledger.make(Check.EXACT_REPAIR, () -> compare(found, expected));
         run.ledger.make(Check.REPAIR_REPORT, () -> {
-            findings.reportsLosses(expected, found, !spares && backups.isEmpty(), !unproven && !drill.restored);
-            if (!spares && backups.isEmpty()) {
+            findings.reportsLosses(expected, found, alone, !unproven && !drill.restored);
+            if (alone) {
                 findings.locatesDamage();
             }
         });
-        if (!spares && backups.isEmpty() && !salvages) {
+        if (alone && !salvages) {
             run.ledger.make(Check.REPAIR_WARNINGS, findings::warns);
         }
         if (spares && damaged.lost.isEmpty() && plan.rebuild() != null) {

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 record Scenario(long seed, Configuration configuration, Set<Operation> operations, List<Step> steps, boolean whole) {
 
     /** The other runs are drills, which are much shorter. */
-    private static final int RUNS_PER_FULL_RUN = 4;
+    private static final int RUNS_PER_FULL_RUN = 7;
 
     private static final int FOCUSED_OPERATIONS = 4;
 
@@ -27,17 +27,37 @@ record Scenario(long seed, Configuration configuration, Set<Operation> operation
 
     static Scenario of(long seed) {
         Dice dice = new Dice(seed);
-        if (!new Dice(~seed).oneIn(RUNS_PER_FULL_RUN)) {
+        if (Math.floorMod(seed, RUNS_PER_FULL_RUN) != 0) {
             return drill(seed, dice);
         }
         return dice.oneIn(2) ? swarm(seed, dice) : mixed(seed, dice);
     }
 
     private static Scenario drill(long seed, Dice dice) {
-        Operation drill = dice.among(Operation.DRILLS);
+        Operation drill = Operation.DRILLS.get(place(seed));
         Set<Operation> operations = EnumSet.of(drill);
         return new Scenario(
                 seed, suitable(operations, dice), operations, List.of(new Step(0, drill, dice.seed())), true);
+    }
+
+    /** Consecutive seeds go through the drills, so that a short campaign misses none. */
+    private static long drillsBefore(long seed) {
+        return seed - Math.floorDiv(seed, RUNS_PER_FULL_RUN);
+    }
+
+    private static int place(long seed) {
+        return Math.floorMod(drillsBefore(seed), Operation.DRILLS.size());
+    }
+
+    /** Rises by one from each run of a drill to its next. */
+    long turn() {
+        Operation drill = Operation.DRILLS.get(place(seed));
+        return Math.floorDiv(drillsBefore(seed), Operation.DRILLS.size()) * drill.weight
+                + Collections.frequency(Operation.DRILLS.subList(0, place(seed)), drill);
+    }
+
+    boolean isDrill() {
+        return operations.stream().allMatch(Operation::isDrill);
     }
 
     private static Configuration suitable(Set<Operation> operations, Dice dice) {

@@ -19,6 +19,7 @@ import io.stave.WriteOptions;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
 import io.stave.engine.common.EngineSettings;
+import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.Keys;
@@ -29,6 +30,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +53,7 @@ final class SideStore implements AutoCloseable {
 
     SimulatedDirectory files = new SimulatedDirectory();
 
-    // These two apply from the next open on.
+    // These three apply from the next open on.
     Options options = Configuration.plainOptions()
             .segmentLength(SEGMENT_LENGTH)
             .durability(Durability.OS)
@@ -59,6 +63,7 @@ final class SideStore implements AutoCloseable {
             .scrubPeriod(Duration.ZERO)
             .warmUp(false);
     EngineSettings settings;
+    Consumer<ProcessDirectory> atOpen = process -> {};
 
     // What work() includes.
     boolean drops;
@@ -89,6 +94,7 @@ final class SideStore implements AutoCloseable {
 
     Stave open() {
         process = run.host.access(files);
+        atOpen.accept(process);
         store = Engine.open(process, options, settings);
         return store();
     }
@@ -158,6 +164,12 @@ final class SideStore implements AutoCloseable {
         return StoreInternals.checkpoint(Objects.requireNonNull(store), target, how);
     }
 
+    /** Seals the log, and waits for its hints. */
+    void seal() {
+        checkpoint();
+        run.idle(Duration.ofSeconds(2));
+    }
+
     /** Returns a new checkpoint without links. */
     SimulatedDirectory checkpoint() {
         SimulatedDirectory target = new SimulatedDirectory();
@@ -199,6 +211,26 @@ final class SideStore implements AutoCloseable {
         versions[key] = 0;
     }
 
+    /** Applies a batch that deletes some keys, and then puts values of these lengths. */
+    void apply(List<Integer> deletes, Map<Integer, Integer> lengths) {
+        Batch batch = new Batch();
+        deletes.forEach(key -> batch.delete(keys.key(key)));
+        Map<Integer, byte[]> puts = new TreeMap<>();
+        new TreeMap<>(lengths).forEach((key, length) -> puts.put(key, value(length)));
+        puts.forEach((key, value) -> batch.put(keys.key(key), value));
+        BatchResult result = store().apply(batch);
+        deletes.forEach(key -> versions[key] = 0);
+        int index = deletes.size();
+        for (Map.Entry<Integer, byte[]> put : puts.entrySet()) {
+            wrote(put.getKey(), result.version(index++), put.getValue());
+        }
+    }
+
+    /** Puts the keys from {@code first} to before {@code end} in one batch. */
+    void putBatch(int first, int end, int length) {
+        apply(List.of(), IntStream.range(first, end).boxed().collect(Collectors.toMap(key -> key, key -> length)));
+    }
+
     void drop(int first, int end) {
         KeyUniverse.Span span = keys.between(first, end);
         store().dropRange(span.from(), span.to());
@@ -230,6 +262,15 @@ final class SideStore implements AutoCloseable {
     }
 
     // ---- reads
+
+    /** The length of the record that has the key's value, or 0. */
+    int recordLength(int key) {
+        return versions[key] == 0 ? 0 : recordLength(key, values.get(versions[key]).length);
+    }
+
+    int recordLength(int key, int valueLength) {
+        return RecordFormat.length(keys.key(key).length, valueLength, false);
+    }
 
     /** Returns the version of a key's value, or 0, after comparing that value with what was written. */
     long read(ReadView view, int key) {
@@ -274,8 +315,25 @@ final class SideStore implements AutoCloseable {
                 .toList();
     }
 
+    /** The record of a key's value. */
+    Stored newest(int key) {
+        return records(files).stream()
+                .filter(record -> record.sequence() == versions[key])
+                .findAny()
+                .orElseThrow();
+    }
+
+    /** The model without these keys. */
+    long[] without(int... lost) {
+        long[] rest = versions.clone();
+        IntStream.of(lost).forEach(key -> rest[key] = 0);
+        return rest;
+    }
+
     boolean isLive(Stored record) {
-        return record.kind().isPut() && versions[record.record().first()] == record.sequence();
+        return record.kind().isPut()
+                && record.record().end() > record.record().first()
+                && versions[record.record().first()] == record.sequence();
     }
 
     /** The files of the blobs that keys refer to. */

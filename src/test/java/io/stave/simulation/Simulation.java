@@ -33,6 +33,7 @@ final class Simulation {
     private static final long MAX_POINTS = 400_000;
 
     private static final int MAX_REAL_COPIES = 4;
+    private static final int MAX_COMBINATIONS = 10;
 
     final Configuration configuration;
     final VirtualScheduler scheduler;
@@ -64,6 +65,9 @@ final class Simulation {
     private int calls;
     private int realCopies;
 
+    /** The number of combinations that {@link #inTurn} has gone through. */
+    private int combinations = 1;
+
     /**
      * How a run has ended.
      *
@@ -93,7 +97,9 @@ final class Simulation {
     }
 
     static Result run(Scenario scenario) {
-        return run(scenario, (run, dice) -> run.promises.atTheEnd(dice));
+        return run(
+                scenario,
+                scenario.isDrill() ? (run, dice) -> run.host.close(dice) : (run, dice) -> run.promises.atTheEnd(dice));
     }
 
     /** Runs the steps, and then {@code last} as one more. */
@@ -173,6 +179,20 @@ final class Simulation {
     /** Commands on real files are slow, so a run makes only a few. */
     boolean mayUseRealFiles() {
         return Operator.suits(configuration) && ++realCopies <= MAX_REAL_COPIES;
+    }
+
+    /** Like {@link Dice#below}, but a drill's first choices go through all their combinations from run to run. */
+    int inTurn(int bound, Dice dice) {
+        if (combinations > MAX_COMBINATIONS) {
+            return dice.below(bound);
+        }
+        int choice = Math.floorMod(Math.floorDiv(scenario.turn(), combinations), bound);
+        combinations *= bound;
+        return choice;
+    }
+
+    Runnable inTurn(Dice dice, Runnable... cases) {
+        return cases[inTurn(cases.length, dice)];
     }
 
     long millis() {

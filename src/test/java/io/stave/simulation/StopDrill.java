@@ -28,6 +28,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /** A failed fsync stops a store: it refuses every write, changes no file, and still serves reads (I8). */
@@ -62,7 +63,10 @@ final class StopDrill implements StoreListener {
 
     private static void refusesSecondWriter(Simulation run, SideStore side) {
         ProcessDirectory second = run.host.access(side.files);
-        assertThrows(StoreLockedException.class, () -> Engine.open(second, side.options, side.settings));
+        StoreLockedException refusal =
+                assertThrows(StoreLockedException.class, () -> Engine.open(second, side.options, side.settings));
+        assertEquals(OptionalLong.of(0), refusal.pid(), "the holder, as ProcessDirectory names it");
+        assertTrue(refusal.host().isPresent() && refusal.since().isPresent(), refusal::getMessage);
         assertEquals(List.of(), second.held());
         SimulatedDirectory rocksDb = new SimulatedDirectory();
         List.of("CURRENT", "MANIFEST-000005").forEach(name -> rocksDb.damage(name, new byte[1]));

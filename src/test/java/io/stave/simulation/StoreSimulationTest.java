@@ -21,7 +21,7 @@ class StoreSimulationTest {
     /** CI derives this from the commit, so that it keeps trying new runs. */
     static final long FRESH_SEED = Long.getLong("stave.simulation.seed", FIRST_SEED + 500);
 
-    private static final int RUNS = System.getProperty("proof") == null ? 160 : 1600;
+    private static final int RUNS = System.getProperty("proof") == null ? 280 : 2800;
 
     /** Each of these is reached by at least a fifth of the runs that are not drills. */
     private static final Set<Milestone> COMMON = EnumSet.of(

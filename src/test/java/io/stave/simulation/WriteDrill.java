@@ -21,6 +21,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -231,14 +232,29 @@ final class WriteDrill {
     /** A function that invalidates its own reads is stopped before it repeats that write, or after a few others. */
     private void writeDirectly() {
         int kind = dice.below(3);
+        int read = dice.below(3);
+        boolean inBatch = dice.oneIn(2);
         run.log("write directly from a transaction: "
                 + List.of("once", "the same key", "new keys").get(kind));
+        side.putAll(20);
         AtomicInteger applied = new AtomicInteger();
         Runnable call = () -> store.runInTransaction(transaction -> {
             int key = kind == 2 ? applied.get() : 0;
-            var unused = transaction.get(side.keys.key(key));
+            byte[] bytes = side.keys.key(key);
+            Object unused =
+                    switch (read) {
+                        case 0 -> transaction.get(bytes);
+                        case 1 ->
+                            transaction.range(bytes, side.keys.key(key + 1)).count();
+                        default -> transaction.range(bytes, null).first();
+                    };
+            side.put(KEYS - 1, 20); // which it has not read
             if (kind > 0 || applied.get() == 0) {
-                side.put(key, 20);
+                if (inBatch) {
+                    side.apply(List.of(), Map.of(key, 20));
+                } else {
+                    side.put(key, 20);
+                }
                 assertTrue(applied.incrementAndGet() < KEYS, "the function is repeated without end");
             }
             transaction.delete(new byte[1]);

@@ -1,0 +1,214 @@
+package io.stave.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Batch;
+import io.stave.Compression;
+import io.stave.DiskRoom;
+import io.stave.Durability;
+import io.stave.Stave;
+import io.stave.StoreFullException;
+import io.stave.WriteOptions;
+import io.stave.engine.format.hint.HintWriter;
+import io.stave.engine.format.segment.RecordFormat;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** On a full disk, a store refuses exactly the writes that SPACE.md says it refuses, and each of them alone. */
+final class AdmissionDrill {
+
+    private static final int PROBED_KEYS = 24;
+    private static final WriteOptions SYNC = WriteOptions.defaults().durability(Durability.SYNC);
+
+    private final Simulation run;
+    private final Dice dice;
+    private final SideStore side;
+    private final SmallVolume volume;
+
+    private AdmissionDrill(Simulation run, Dice dice, SideStore side) {
+        this.run = run;
+        this.dice = dice;
+        this.side = side;
+        this.volume = new SmallVolume(run, side);
+    }
+
+    static void run(Simulation run, Dice dice) {
+        try (SideStore side = new SideStore(run, dice, SmallVolume.KEYS)) {
+            AdmissionDrill drill = new AdmissionDrill(run, dice, side);
+            run.ledger.make(
+                    Check.ADMISSION,
+                    run.inTurn(
+                            dice,
+                            drill::lastBytes,
+                            drill::freeSpace,
+                            drill::freeSpace,
+                            drill::freeOtherValues,
+                            drill::compete,
+                            drill::crowd));
+            side.check();
+            side.reopen();
+            side.check();
+        }
+    }
+
+    /** The numbers of a refusal are exact: a put that needs all usable bytes fits, and a longer one does not. */
+    private void lastBytes() {
+        side.open();
+        volume.fillUntil(30_000);
+        run.idle(Duration.ofSeconds(20)); // for STATS
+        volume.fillUntil(dice.of(3_000, 10_000));
+        run.idle(Duration.ofSeconds(20));
+        long used = side.files.used();
+        StoreFullException refusal = assertThrows(StoreFullException.class, () -> side.put(0, 15_000));
+        int overhead = overhead(0);
+        long usable = refusal.usable().orElseThrow();
+        assertEquals(15_000 + overhead, refusal.needed().orElseThrow());
+        assertEquals(volume.spare(), usable);
+        assertTrue(volume.liveBytes() > 0.8 * SmallVolume.BYTES, "puts are refused early");
+
+        StoreFullException ofBatch = assertThrows(StoreFullException.class, () -> side.putBatch(0, 2, 7_500));
+        assertEquals(
+                15_000 + overhead + overhead(1) - RecordFormat.SYNC_MARKER_LENGTH,
+                ofBatch.needed().orElseThrow());
+        assertThrows(StoreFullException.class, () -> side.put(0, (int) usable - overhead + 1));
+        assertEquals(used, side.files.used(), "a refused put has written something");
+        side.put(0, (int) usable - overhead);
+        assertEquals(DiskRoom.Level.LOW, side.store().health().disk().level());
+    }
+
+    private int overhead(int key) {
+        return side.recordLength(key, 0)
+                + HintWriter.bytesFor(side.keys.key(key).length, false)
+                + RecordFormat.SYNC_MARKER_LENGTH;
+    }
+
+    /** Commits whose puts are about as long as the records that they replace. */
+    private void freeSpace() {
+        side.settings = side.settings.withLargeBytes(dice.of(Stave.MAX_VALUE_LENGTH, SmallVolume.SEGMENT_LENGTH));
+        side.open();
+        IntStream.range(0, PROBED_KEYS)
+                .filter(key -> !dice.oneIn(4))
+                .forEach(key -> side.put(key, 100 + dice.below(100)));
+        volume.fill();
+        for (int accepted = 0, i = 0; accepted < 8 && i < 25; i++) {
+            List<Integer> deletes = Stream.generate(() -> dice.below(PROBED_KEYS))
+                    .limit(dice.below(3))
+                    .toList();
+            int key = dice.below(PROBED_KEYS);
+            int freed = Stream.concat(deletes.stream(), Stream.of(key))
+                    .distinct()
+                    .mapToInt(side::recordLength)
+                    .sum();
+            int length = Math.max(60, freed - side.recordLength(key, 0) + dice.of(-40, -1, 0, 0, 1, 100));
+            boolean deletesAny = deletes.stream().anyMatch(deleted -> side.versions[deleted] != 0);
+            boolean frees = side.recordLength(key, length) < freed + (deletesAny ? 1 : 0);
+            run.log("delete " + deletes + " and put " + length + " bytes for key " + key + ", which replace " + freed);
+            Runnable commit = deletes.isEmpty() && dice.oneIn(2)
+                    ? () -> side.put(key, length)
+                    : () -> side.apply(deletes, Map.of(key, length));
+            assertEquals(frees, SmallVolume.refusal(commit) == null, "the commit is accepted");
+            accepted += frees ? 1 : 0;
+            volume.fill();
+        }
+        keepHalfForDeletes();
+    }
+
+    /** Once such commits are refused too, deletes still fit. */
+    private void keepHalfForDeletes() {
+        int[] fillers = volume.fillers().toArray();
+        int next = 0;
+        while (SmallVolume.refusal(shrink(fillers[next])) == null) {
+            assertTrue(++next < 22, "commits that free space take the space of deletes");
+        }
+        assertTrue(next >= 2, "they get too little of it");
+        IntStream.range(0, 70).forEach(i -> side.delete(fillers[i]));
+    }
+
+    private Runnable shrink(int key) {
+        return () -> side.put(key, 800);
+    }
+
+    /** A blob counts with its length, and a compressed value with an estimate. A drop frees an unknown amount. */
+    private void freeOtherValues() {
+        side.options = side.options.compression(Compression.ZSTD).blobThreshold(4_000);
+        Stave store = side.open();
+        IntStream.range(0, 8).forEach(key -> side.put(key, new byte[1_000], WriteOptions.defaults()));
+        store.merge();
+        side.put(10, 5_000);
+        side.put(11, 100);
+        side.put(12, 100);
+        volume.fill();
+        assertNotNull(SmallVolume.refusal(() -> side.put(0, 1_600)), "a compressed value grows");
+        assertNotNull(SmallVolume.refusal(() -> side.put(20, 5_000)), "a blob");
+        side.put(0, 600);
+        side.apply(List.of(1), Map.of(2, 1_500));
+        byte[] value = side.value(500);
+        Batch drop = new Batch().dropRange(side.keys.key(11), side.keys.key(12)).put(side.keys.key(12), value);
+        side.wrote(12, store.apply(drop).version(1), value);
+        side.versions[11] = 0;
+        side.put(10, 1_500);
+    }
+
+    /** While fsyncs are slow, as many puts are accepted as fit. The others fail neither them nor deletes. */
+    private void compete() {
+        Stave store = side.open();
+        int length = 3_000;
+        volume.fillUntil(dice.of(5_000, 14_000, 30_000));
+        run.idle(Duration.ofSeconds(3));
+        long spare = volume.spare();
+        side.process().beforeSegmentSync =
+                () -> run.scheduler.sleep(Duration.ofMillis(200).toNanos());
+        boolean asynchronous = dice.oneIn(2);
+        int[] fillers = volume.fillers().toArray();
+        List<CompletableFuture<?>> writers = new ArrayList<>();
+        for (int i = 0; i < 16; i++) {
+            int key = i;
+            byte[] value = side.value(length);
+            Runnable put = asynchronous
+                    ? () -> side.wrote(key, Simulation.join(store.putAsync(side.keys.key(key), value, SYNC)), value)
+                    : () -> side.put(key, value, SYNC);
+            writers.add(run.scheduler.start(() -> SmallVolume.refusal(put)));
+            if (dice.oneIn(4)) {
+                writers.add(run.scheduler.start(() -> side.delete(fillers[key])));
+            }
+        }
+        writers.forEach(Simulation::join);
+        long accepted =
+                IntStream.range(0, 16).filter(key -> side.versions[key] != 0).count();
+        assertTrue(
+                accepted * length <= spare + 1_000,
+                () -> accepted + " puts are accepted with " + spare + " spare bytes");
+        assertTrue(
+                accepted >= (spare - 1_500) / (length + overhead(0)),
+                () -> "only " + accepted + " puts are accepted with " + spare + " spare bytes");
+    }
+
+    /** Another program takes all free space. The file RESERVE lets the store be emptied all the same. */
+    private void crowd() {
+        side.open();
+        volume.fillUntil(dice.of(50_000, 300_000));
+        run.idle(Duration.ofSeconds(3));
+        int reserve = Disks.read(side.files, "RESERVE").length;
+        run.log("another program fills the disk");
+        side.files.capacity(side.files.used());
+        if (dice.oneIn(3)) {
+            side.reopen();
+        } else if (dice.oneIn(2)) {
+            side.delete(SmallVolume.FIRST_FILLER);
+        }
+        assertNotNull(SmallVolume.refusal(() -> IntStream.range(0, 10).forEach(key -> side.put(key, 3_000))));
+        volume.fillers().filter(key -> key % 4 != 0).forEach(side::delete);
+        side.store().merge();
+        run.idle(Duration.ofSeconds(3));
+        assertEquals(reserve, Disks.read(side.files, "RESERVE").length, reserve / 5.0, "the reserve after a merge");
+        side.put(0, 3_000);
+    }
+}

@@ -1,0 +1,215 @@
+package io.stave.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.BlobUpload;
+import io.stave.CheckpointOptions;
+import io.stave.CorruptionException;
+import io.stave.Stave;
+import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.simulation.DamagedFiles.Stored;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** An open deletes what a crash has left, also on a full disk. In doubt it keeps a file, and says so (I20). */
+final class LeftoverDrill {
+
+    private static final int KEYS = 12;
+    private static final int BLOB_LENGTH = SideStore.BLOB_THRESHOLD + 1;
+
+    private final Simulation run;
+    private final Dice dice;
+    private final SideStore side;
+
+    private LeftoverDrill(Simulation run, Dice dice, SideStore side) {
+        this.run = run;
+        this.dice = dice;
+        this.side = side;
+    }
+
+    static void run(Simulation run, Dice dice) {
+        try (SideStore side = new SideStore(run, dice, KEYS)) {
+            LeftoverDrill drill = new LeftoverDrill(run, dice, side);
+            side.open();
+            side.putAll(300);
+            run.ledger.make(
+                    Check.EXACT_RECOVERY,
+                    run.inTurn(
+                            dice,
+                            drill::unreadableReference,
+                            drill::missingBlob,
+                            drill::journals,
+                            drill::foreignBlob,
+                            drill::inputOfDamagedOutput,
+                            drill::undeletedInput,
+                            drill::fullDisk));
+        }
+    }
+
+    private String health() {
+        run.idle(Duration.ofSeconds(5));
+        return side.store().health().describe();
+    }
+
+    /** Any blob may be the one that the damaged record refers to, so neither the store nor its backups drop one. */
+    private void unreadableReference() {
+        side.put(0, BLOB_LENGTH);
+        side.put(1, BLOB_LENGTH);
+        SimulatedDirectory target = side.checkpoint();
+        side.close();
+        Stored record = side.newest(0);
+        side.files.flip(record.file(), record.end() - 1);
+        side.open();
+        assertTrue(health().contains(record.file()), this::health);
+        assertTrue(side.files.has(record.blob()), "the blob is deleted");
+        side.checkpoint(run.host.access(target), CheckpointOptions.defaults().link(false));
+        side.assertHolds(target, side.versions);
+        side.files.flip(record.file(), record.end() - 1);
+        side.reopen();
+        side.check();
+    }
+
+    /** It is reported at once, unless a drop has made it obsolete. */
+    private void missingBlob() {
+        side.put(0, BLOB_LENGTH);
+        String blob = side.newest(0).blob();
+        boolean dropped = dice.oneIn(2);
+        if (dropped) {
+            side.drop(0, 1);
+        }
+        side.store().sync();
+        side.kill();
+        Disks.delete(side.files, blob);
+        side.open();
+        assertEquals(!dropped, health().contains(blob), this::health);
+        assertEquals(dropped ? 0 : 1, side.store().stats().damage().blobs());
+        side.put(0, 10);
+        assertFalse(health().contains(blob), this::health);
+    }
+
+    /** The journal of a committed upload goes, as does a torn one with its blob. An unreadable one stays. */
+    private void journals() {
+        byte[] value = side.value(SideStore.BLOB_THRESHOLD);
+        List<BlobUpload> uploads = IntStream.range(0, 3)
+                .mapToObj(key -> side.store().beginUpload(side.keys.key(key)))
+                .toList();
+        uploads.forEach(upload -> upload.write(0, ByteBuffer.wrap(value)));
+        List<String> journals = Disks.list(side.files, ".upload");
+        byte[] committed = Disks.read(side.files, journals.get(0));
+        side.wrote(0, uploads.get(0).commit(), value);
+        side.kill();
+        side.files.damage(journals.get(0), committed);
+        side.files.damage(journals.get(1), new byte[10]);
+        side.atOpen = process -> process.unreadable.add(journals.get(2));
+        side.open();
+        side.atOpen = process -> {};
+        side.delete(0);
+        run.idle(Duration.ofSeconds(dice.of(0, 2)));
+        side.store().sync();
+        side.kill();
+        assertEquals(journals.subList(2, 3), Disks.list(side.files.afterCrash(CrashState.syncedOnly()), ".upload"));
+        side.open();
+        side.wrote(2, side.store().resumeUpload(uploads.get(2).id()).commit(), value);
+        side.check();
+        assertEquals(side.liveBlobs(side.files), Disks.list(side.files, ".blob"));
+    }
+
+    /** The store's own unreferenced blob is deleted, but that of a copy may be the only one. */
+    private void foreignBlob() {
+        side.close();
+        SimulatedDirectory copy = side.copy();
+        try (Stave store = side.open(copy)) {
+            store.put(new byte[1], new byte[BLOB_LENGTH]);
+        }
+        String foreign = Disks.list(copy, ".blob").get(0);
+        side.open();
+        side.putAll(400);
+        side.store().openWriter(new byte[1]).write(ByteBuffer.allocate(4 * BLOB_LENGTH));
+        side.kill();
+        side.files.damage(foreign, Disks.read(copy, foreign));
+        side.open();
+        assertTrue(health().contains(foreign), this::health);
+        assertEquals(List.of(foreign), Disks.list(side.files, ".blob"));
+        Disks.delete(side.files, foreign);
+        assertEquals(List.of(), side.store().health().problems());
+    }
+
+    /** Merges, and returns the directory from before. */
+    private SimulatedDirectory merge() {
+        side.put(0, 10);
+        side.seal();
+        SimulatedDirectory before = side.copy();
+        side.store().merge();
+        run.idle(Duration.ofSeconds(2));
+        return before;
+    }
+
+    private List<String> putBack(SimulatedDirectory before) {
+        List<String> inputs = Disks.list(before, ".seg").stream()
+                .filter(name ->
+                        !side.files.has(name) && side.records(before, name).size() > 5)
+                .toList();
+        inputs.forEach(name -> side.files.damage(name, Disks.read(before, name)));
+        return inputs;
+    }
+
+    /** After a crash, the input of a merge is garbage, unless its output is known to be damaged. */
+    private void inputOfDamagedOutput() {
+        SimulatedDirectory before = merge();
+        boolean damaged = !dice.oneIn(3);
+        if (damaged) {
+            Stored record = side.newest(1);
+            side.files.flip(record.file(), record.end() - 1);
+            assertThrows(CorruptionException.class, () -> side.read(side.store(), 1));
+            run.idle(Duration.ofSeconds(5));
+        }
+        side.kill();
+        List<String> inputs = putBack(before);
+        side.open();
+        assertEquals(damaged, side.files.has(inputs.get(0)), inputs::toString);
+    }
+
+    /** A close that leaves an input behind must not claim that the store has no garbage. */
+    private void undeletedInput() {
+        side.process().refusesToDelete = name -> name.endsWith(".seg");
+        merge();
+        side.reopen();
+        assertEquals(List.of(), side.store().health().problems());
+        side.close();
+        assertEquals(
+                Disks.manifest(side.files).segments().size(),
+                Disks.list(side.files, ".seg").size());
+    }
+
+    /** There is no room for a MANIFEST until the leftovers or the keydir image are deleted. */
+    private void fullDisk() {
+        boolean hasImage = dice.oneIn(2);
+        side.settings = side.settings.withImageKeys(hasImage ? 2 : side.settings.imageKeys());
+        side.reopen();
+        SimulatedDirectory before = merge();
+        run.idle(Duration.ofSeconds(20));
+        side.kill();
+        List<String> inputs = hasImage ? List.of() : putBack(before);
+        Stream.of("OWNER", "STATS").forEach(name -> Disks.delete(side.files, name));
+        Disks.manifest(side.files).segments().stream()
+                .filter(segment -> !segment.isSealed())
+                .map(segment -> SegmentNames.segment(segment.id()))
+                .forEach(name ->
+                        side.files.damage(name, Arrays.copyOf(Disks.read(side.files, name), SegmentHeader.LENGTH)));
+        side.files.fillDisk();
+        side.open();
+        assertTrue(inputs.stream().noneMatch(side.files::has));
+        side.check();
+        side.files.capacity(Configuration.LARGE_VOLUME);
+    }
+}

@@ -1,0 +1,240 @@
+package io.stave.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.MergePolicy;
+import io.stave.MergeReport;
+import io.stave.SegmentStats;
+import io.stave.Stats;
+import io.stave.StoreListener;
+import io.stave.WriteOptions;
+import io.stave.engine.format.segment.SegmentHeader;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+
+/** Background merges go round by round, within their rate, and put off what will soon be garbage anyway. */
+final class PaceDrill implements StoreListener {
+
+    private static final int KEYS = 200;
+    private static final Duration SETTLE = Duration.ofSeconds(20);
+
+    private final Simulation run;
+    private final Dice dice;
+    private final SideStore side;
+    private final List<MergeReport> rounds = new ArrayList<>();
+
+    private PaceDrill(Simulation run, Dice dice, SideStore side) {
+        this.run = run;
+        this.dice = dice;
+        this.side = side;
+    }
+
+    static void run(Simulation run, Dice dice) {
+        try (SideStore side = new SideStore(run, dice, KEYS)) {
+            PaceDrill drill = new PaceDrill(run, dice, side);
+            side.options = side.options.listener(drill);
+            run.ledger.make(
+                    Check.MERGE_POLICY,
+                    run.inTurn(
+                            dice,
+                            drill::rounds,
+                            drill::rate,
+                            drill::smallSegments,
+                            drill::tombstones,
+                            drill::dying,
+                            drill::failing));
+            side.check();
+        }
+    }
+
+    @Override
+    public void merged(MergeReport report) {
+        rounds.add(report);
+    }
+
+    private void reopen(MergePolicy policy) {
+        run.log("open with " + policy);
+        side.options = side.options.mergePolicy(policy);
+        side.reopen();
+    }
+
+    private Stats stats() {
+        return side.store().stats();
+    }
+
+    /** Each round fills about one output, and the first takes the old segment that has the most garbage. */
+    private void rounds() {
+        side.open();
+        side.putAll(200);
+        side.seal();
+        SegmentStats best = stats().segments().get(1);
+        IntStream.range(0, KEYS)
+                .filter(key -> key % 3 == 0
+                        || (side.versions[key] > best.minVersion() + 2 && side.versions[key] <= best.maxVersion()))
+                .forEach(key -> side.put(key, 1));
+        List<SegmentStats> before = stats().segments();
+        reopen(PolicyDrill.LAX.segmentDeadRatio(0.2));
+        run.idle(SETTLE);
+        assertEquals(
+                best.id(),
+                rounds.get(0).inputs().stream()
+                        .filter(id -> id == best.id())
+                        .findAny()
+                        .orElse(0L),
+                rounds::toString);
+        assertTrue(rounds.get(0).inputs().size() > 1, rounds::toString);
+        for (MergeReport round : rounds) {
+            assertTrue(round.bytesWritten() <= SideStore.SEGMENT_LENGTH + 2 * SegmentHeader.LENGTH, round::toString);
+            assertFalse(round.duration().isNegative() || round.duration().compareTo(SETTLE) > 0, round::toString);
+        }
+        assertEquals(rounds.size(), stats().merges().count());
+        assertEquals(
+                rounds.stream().mapToLong(MergeReport::bytesRead).sum(),
+                stats().merges().bytesRead());
+        assertEquals(0, stats().space().pinnedBytes());
+        assertTrue(rounds.size() < before.size());
+    }
+
+    /** The rate holds up neither a manual merge nor a close. Writers that outrun it are throttled. */
+    private void rate() {
+        int rate = 64 << 10;
+        side.options = side.options.segmentLength(64 << 10).blobThreshold(8 << 10);
+        side.open();
+        side.putAll(2_000);
+        IntStream.range(0, KEYS / 2).forEach(i -> side.put(2 * i, 1));
+        reopen(MergePolicy.automatic().deadBytes(10_000).bytesPerSecond(rate));
+        long from = run.millis();
+        run.idle(Duration.ofSeconds(2));
+        Stats.Merges merges = stats().merges();
+        assertTrue(merges.running() && 2 * merges.bytesWritten() <= 2.2 * rate, merges::toString);
+        switch (run.inTurn(4, dice)) {
+            case 0 -> side.store().merge();
+            case 1 -> side.reopen();
+            case 2 -> {
+                IntStream.range(0, 60).forEach(i -> side.put(0, 4_000));
+                assertTrue(stats().backPressure().totalNanos() > 0, "writers outrun the merges");
+                return;
+            }
+            default -> {
+                run.idle(SETTLE);
+                long moved = 2 * stats().merges().bytesWritten();
+                long millis = rounds.stream()
+                        .mapToLong(round -> round.duration().toMillis())
+                        .sum();
+                assertEquals(
+                        1000.0 * moved / rate, millis, 0.6 * 1000 * moved / rate, "the time for " + moved + " bytes");
+                assertTrue(millis > 900.0 * moved / rate, "the rate is exceeded");
+                return;
+            }
+        }
+        assertTrue(run.millis() - from < 2_600, "a call waits for the rate");
+    }
+
+    /** They are combined once there are as many as the policy says. */
+    private void smallSegments() {
+        int count = 2 + dice.below(4);
+        side.options = side.options.mergePolicy(PolicyDrill.LAX.smallSegments(count));
+        side.open();
+        side.putBatch(100, 110, 200);
+        side.seal();
+        for (int key = 0; key < count; key++) {
+            assertEquals(List.of(), rounds);
+            side.put(key, dice.of(10, 500));
+            side.seal();
+        }
+        run.idle(SETTLE);
+        assertEquals(
+                List.of(count),
+                rounds.stream().map(round -> round.inputs().size()).toList());
+    }
+
+    /** Tombstones that have to stay are not copied again and again, and go once what they shadow has gone. */
+    private void tombstones() {
+        side.options =
+                side.options.mergePolicy(PolicyDrill.LAX.deadRatio(0.6, 0.95).segmentDeadRatio(0.7));
+        side.open();
+        side.putAll(20);
+        side.seal();
+        IntStream.range(0, KEYS).filter(key -> key % 5 < 2).forEach(side::delete);
+        side.seal();
+        run.idle(Duration.ofMinutes(dice.of(1, 10)));
+        assertTrue(rounds.size() <= 1 && stats().space().tombstoneBytes() > 2_000, rounds::toString);
+        IntStream.range(0, KEYS).filter(key -> key % 5 >= 2).forEach(key -> side.put(key, 20));
+        side.seal();
+        run.idle(SETTLE);
+        assertEquals(0, stats().space().tombstoneBytes(), stats().segments()::toString);
+    }
+
+    /** A segment whose rest expires within six hours waits, unless the policy has a limit of the user's. */
+    private void dying() {
+        int kind = run.inTurn(6, dice);
+        Duration life = Duration.ofHours(kind == 0 ? 7 : 5);
+        side.open();
+        IntStream.range(20, KEYS).forEach(key -> side.put(key, 200));
+        side.seal();
+        for (int key = 0; key < 16; key++) {
+            side.put(
+                    key,
+                    side.value(200),
+                    kind == 1 && key % 2 == 0
+                            ? WriteOptions.defaults()
+                            : WriteOptions.defaults().timeToLive(life));
+        }
+        side.seal();
+        IntStream.range(0, 10).forEach(side::delete);
+        MergePolicy usual = MergePolicy.automatic();
+        reopen(kind == 2 ? usual.segmentDeadRatio(0.55) : kind == 3 ? usual.segmentDeadBytes(2_000) : usual);
+        run.idle(SETTLE);
+        assertEquals(kind < 4, !rounds.isEmpty(), "the segment is merged in case " + kind);
+
+        run.scheduler.shiftClock(life.toMillis());
+        IntStream.range(10, 16).filter(key -> kind != 1 || key % 2 != 0).forEach(key -> side.versions[key] = 0);
+        side.reopen();
+        run.idle(SETTLE);
+        assertEquals(
+                LongStream.of(side.versions).filter(version -> version != 0).count(), stats().keys());
+        assertTrue(kind == 1 || stats().space().expiredBytes() == 0, stats().segments()::toString);
+    }
+
+    /** While they fail, they are retried less and less often, leave no file, and show in the health. */
+    private void failing() {
+        side.open();
+        side.putAll(100);
+        IntStream.range(0, KEYS / 2).forEach(i -> side.put(2 * i, 1));
+        side.close();
+        List<String> segments = Disks.list(side.files, ".seg");
+        String refused = dice.of("MANIFEST.tmp", ".seg", ".hint.tmp");
+        List<Long> attempts = new ArrayList<>();
+        side.atOpen = process -> process.refusesToCreate = name -> name.endsWith(refused)
+                && Thread.currentThread().getName().equals("stave-merge")
+                && attempts.add(run.millis());
+        reopen(PolicyDrill.LAX.segmentDeadRatio(0.3));
+        run.idle(Duration.ofMinutes(3));
+        String health = side.store().health().describe();
+        if (refused.startsWith(".hint")) { // which is optional
+            assertTrue(!rounds.isEmpty() && !attempts.isEmpty(), health);
+        } else {
+            assertTrue(
+                    health.contains("merging") && attempts.size() >= 5 && attempts.size() <= 20,
+                    () -> attempts.size() + " attempts: " + health);
+            assertTrue(Disks.list(side.files, ".seg").size() <= segments.size() + 2, "outputs stay");
+        }
+        side.process().refusesToCreate = name -> false;
+        if (dice.oneIn(2)) {
+            side.store().merge();
+        }
+        run.idle(Duration.ofMinutes(2));
+        assertEquals(List.of(), side.store().health().problems());
+        assertFalse(side.files.has(segments.get(0)), "merges do not resume");
+        assertEquals(List.of(), Disks.list(side.files, ".tmp"));
+        stats().segments().stream()
+                .filter(segment -> segment.state() == SegmentStats.State.SEALED)
+                .forEach(segment ->
+                        assertTrue(side.files.has(DamagedFiles.hint(segment.fileName())), segment::toString));
+    }
+}

@@ -1,0 +1,216 @@
+package io.stave.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Batch;
+import io.stave.ChangesLostException;
+import io.stave.MergePlan;
+import io.stave.MergePolicy;
+import io.stave.Snapshot;
+import io.stave.Stats;
+import io.stave.Stave;
+import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.io.Fault;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+
+/** Drops are finished in the background, whatever is in their way, and within limits on their number and their work. */
+final class PurgeDrill {
+
+    private static final int KEYS = SmallVolume.KEYS;
+    private static final int MAX_UNFINISHED = 1024;
+
+    private final Simulation run;
+    private final Dice dice;
+    private final SideStore side;
+
+    private PurgeDrill(Simulation run, Dice dice, SideStore side) {
+        this.run = run;
+        this.dice = dice;
+        this.side = side;
+    }
+
+    static void run(Simulation run, Dice dice) {
+        try (SideStore side = new SideStore(run, dice, KEYS)) {
+            PurgeDrill drill = new PurgeDrill(run, dice, side);
+            side.settings = side.settings.withDropStepKeys(16);
+            run.ledger.make(
+                    Check.DROP_COST,
+                    run.inTurn(
+                            dice,
+                            drill::fullDisk,
+                            drill::tooMany,
+                            drill::truncate,
+                            drill::nest,
+                            drill::forecast,
+                            drill::failing));
+            side.check();
+            side.reopen();
+            side.check();
+        }
+    }
+
+    private Stats stats() {
+        return side.store().stats();
+    }
+
+    /** A drop empties it, even if its keys share its segment or the change feed has to give up its deletes. */
+    private void fullDisk() {
+        SmallVolume volume = new SmallVolume(run, side);
+        boolean automatic = dice.oneIn(2);
+        side.options = side.options
+                .keepChanges(Duration.ofDays(1))
+                .mergePolicy(automatic ? MergePolicy.automatic() : MergePolicy.manual());
+        side.open();
+        long start = side.put(0, 10);
+        boolean droppedEarlier = run.inTurn(2, dice) == 0;
+        if (droppedEarlier) { // and its tombstones wait for a snapshot until the disk is full
+            side.settings = side.settings.withDropStepKeys(2048);
+            side.options = side.options.snapshotBytes(64 << 10);
+            side.reopen();
+            side.putBatch(1, SmallVolume.FIRST_FILLER, 100);
+        }
+        try (Snapshot unused = side.store().snapshot()) {
+            if (droppedEarlier) {
+                side.drop(1, SmallVolume.FIRST_FILLER);
+            }
+            volume.fill();
+        }
+        side.drop(1, KEYS);
+        if (!automatic) {
+            side.store().merge();
+        }
+        run.idle(Duration.ofMinutes(2));
+        assertEquals(0, stats().unfinishedDrops());
+        assertTrue(volume.spare() > 0.75 * SmallVolume.BYTES, stats().space()::toString);
+        side.reopen();
+        assertThrows(
+                ChangesLostException.class,
+                () -> side.store().changes(new byte[0]).after(start).next(Duration.ZERO));
+    }
+
+    /** Neither a snapshot nor a fast writer lets more than the limit pile up, except for one batch. */
+    private void tooMany() {
+        side.options = side.options.segmentLength(1 << 20);
+        Stave store = side.open();
+        side.putBatch(0, KEYS, 1);
+        int batch = dice.of(100, 100, 1_200);
+        long[] seen = side.versions.clone();
+        try (Snapshot snapshot = store.snapshot()) {
+            for (int done = 0; done < 2_400; done += batch) {
+                Batch drops = new Batch();
+                IntStream.range(done, done + batch)
+                        .forEach(i -> drops.dropRange(side.keys.key(i % 300), side.keys.key(i % 300 + 1)));
+                store.apply(drops);
+                int unfinished = store.peekStats().unfinishedDrops();
+                assertTrue(
+                        unfinished <= MAX_UNFINISHED + batch * (batch > MAX_UNFINISHED ? 2 : 1),
+                        () -> unfinished + " drops");
+            }
+            side.assertHolds(snapshot, seen);
+        }
+        Arrays.fill(side.versions, 0, 300, 0);
+        run.idle(Duration.ofMinutes(2));
+        assertEquals(0, stats().unfinishedDrops());
+    }
+
+    /** A log that is truncated again and again gets few tombstones, and merges do not copy what is dropped next. */
+    private void truncate() {
+        side.options = side.options.mergePolicy(MergePolicy.automatic());
+        side.open();
+        side.putAll(100);
+        side.seal();
+        for (int end = 10; end <= 300; end += 10) {
+            side.drop(0, end);
+            run.idle(Duration.ofMillis(500));
+        }
+        Stats during = stats();
+        assertTrue(during.merges().bytesWritten() < 0.25 * 300 * 120, during.merges()::toString);
+        assertTrue(during.space().diskBytes() < 2.2 * during.space().liveBytes(), during.space()::toString);
+        run.idle(Duration.ofSeconds(30));
+        assertEquals(0, stats().unfinishedDrops());
+        assertTrue(stats().space().deadBytes() < SideStore.SEGMENT_LENGTH, stats().space()::toString);
+    }
+
+    /** Overlapping drops and new puts, with snapshots between them. Each key gets at most a few tombstones. */
+    private void nest() {
+        side.options = side.options.keepChanges(Duration.ofDays(dice.of(0, 1)));
+        side.open();
+        side.putBatch(0, 60, 20);
+        side.put(3, SideStore.BLOB_THRESHOLD + 1);
+        side.seal();
+        Map<Snapshot, long[]> snapshots = new LinkedHashMap<>();
+        for (int i = 0; i < 8; i++) {
+            if (dice.oneIn(3)) {
+                snapshots.put(side.store().snapshot(), side.versions.clone());
+            }
+            int first = dice.of(0, 0, dice.below(50));
+            side.drop(first, first + dice.upTo(60));
+            side.putBatch(first, first + dice.upTo(20), 20);
+            run.idle(Duration.ofMillis(dice.of(0, 300, 6_000)));
+        }
+        snapshots.forEach((snapshot, seen) -> {
+            side.assertHolds(snapshot, seen);
+            snapshot.close();
+        });
+        run.idle(Duration.ofSeconds(10));
+        assertEquals(0, stats().unfinishedDrops(), "drops wait for merges that never come");
+        assertEquals(
+                LongStream.of(side.versions).filter(version -> version != 0).count(), stats().keys());
+        assertEquals(side.liveBlobs(side.files), Disks.list(side.files, ".blob"));
+    }
+
+    /** A plan counts the dropped keys as garbage, except those that a snapshot sees. */
+    private void forecast() {
+        side.open();
+        side.putBatch(0, 30, 100);
+        side.seal();
+        try (Snapshot unused = side.store().snapshot()) {
+            side.putBatch(30, 60, 100);
+            side.seal();
+            side.drop(0, 60);
+            side.put(100, 10);
+            MergePlan plan = side.store().planMerge();
+            assertEquals(30 * side.recordLength(59, 100), plan.reclaimableBytes(), 200);
+            assertTrue(
+                    plan.excluded().stream().anyMatch(one -> one.reason().contains("unfinished drop")), plan::toString);
+            assertEquals(plan.reclaimableBytes(), side.store().merge().bytesReclaimed(), 200);
+        }
+        long before = stats().space().diskBytes();
+        long reclaimed = side.store().merge().bytesReclaimed();
+        assertEquals(0, stats().unfinishedDrops());
+        assertEquals(
+                side.recordLength(100) + SegmentHeader.LENGTH, stats().space().diskBytes(), 100);
+        assertTrue(reclaimed <= before);
+    }
+
+    /** While its tombstones cannot be written, health says so. */
+    private void failing() {
+        side.options = side.options.keepChanges(Duration.ofDays(1)).snapshotBytes(64 << 10);
+        side.settings = side.settings.withDropStepKeys(2048);
+        side.open();
+        side.putBatch(0, 100, 10);
+        try (Snapshot unused = side.store().snapshot()) {
+            side.drop(0, 100);
+            run.idle(Duration.ofSeconds(3));
+            side.files.failFrom(1, Fault.EIO.on(Fault.Call.WRITE));
+        }
+        run.idle(Duration.ofMinutes(1));
+        assertTrue(
+                side.store().health().describe().contains("drop"), side.store().health()::describe);
+        side.files.heal();
+        if (dice.oneIn(2)) {
+            side.store().merge();
+        }
+        run.idle(Duration.ofSeconds(70));
+        assertEquals(List.of(), side.store().health().problems());
+        assertEquals(0, stats().unfinishedDrops());
+    }
+}

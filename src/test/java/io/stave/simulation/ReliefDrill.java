@@ -1,0 +1,223 @@
+package io.stave.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.MergePolicy;
+import io.stave.Snapshot;
+import io.stave.StoreFullException;
+import io.stave.WriteOptions;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalTime;
+import java.time.ZoneId;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+
+/** Merges make room on a full disk: for refused writes, for long batches, and for commits that borrow their space. */
+final class ReliefDrill {
+
+    private static final Duration SETTLE = Duration.ofSeconds(20);
+
+    private final Simulation run;
+    private final Dice dice;
+    private final SideStore side;
+    private final SmallVolume volume;
+
+    private ReliefDrill(Simulation run, Dice dice, SideStore side) {
+        this.run = run;
+        this.dice = dice;
+        this.side = side;
+        this.volume = new SmallVolume(run, side);
+    }
+
+    static void run(Simulation run, Dice dice) {
+        try (SideStore side = new SideStore(run, dice, SmallVolume.KEYS)) {
+            ReliefDrill drill = new ReliefDrill(run, dice, side);
+            run.ledger.make(
+                    Check.RELIEF,
+                    run.inTurn(
+                            dice,
+                            drill::refusedPut,
+                            drill::garbageInTheLog,
+                            drill::shrinkAll,
+                            drill::borrow,
+                            drill::longBatch,
+                            drill::expire,
+                            drill::snapshot));
+            side.check();
+            run.ledger.make(Check.SURVIVORS, () -> side.assertHolds(side.copy(), side.versions));
+        }
+    }
+
+    /** Its window is closed, or it asks for no merge. */
+    private void openWithoutMerges() {
+        LocalTime later = LocalTime.ofInstant(Instant.ofEpochMilli(run.millis()), ZoneId.systemDefault())
+                .plusHours(5);
+        open(dice.of(
+                PolicyDrill.LAX, MergePolicy.automatic().smallSegments(1000).within(later, later.plusHours(1))));
+    }
+
+    private void open(MergePolicy policy) {
+        run.log("open with " + policy);
+        side.options = side.options.mergePolicy(policy);
+        side.open();
+    }
+
+    private long merges() {
+        return side.store().stats().merges().count();
+    }
+
+    /** It starts merges if they can free what it lacks, and only for that much. */
+    private void refusedPut() {
+        openWithoutMerges();
+        volume.fillUntil(60_000);
+        side.seal();
+        volume.fillers().filter(key -> key % 2 == 0).forEach(side::delete);
+        run.idle(SETTLE);
+        long spare = volume.spare();
+        long garbage = side.store().stats().space().deadBytes();
+        assertThrows(StoreFullException.class, () -> side.put(0, (int) (spare + garbage) + 10_000));
+        run.idle(SETTLE);
+        assertEquals(0, merges(), "merges that cannot help");
+
+        int length = (int) spare + dice.of(5_000, 40_000);
+        assertThrows(StoreFullException.class, () -> side.put(0, length));
+        run.idle(SETTLE);
+        assertTrue(volume.spare() < length + 4 * SmallVolume.SEGMENT_LENGTH, "merges go on after the shortage");
+        side.put(0, length);
+    }
+
+    private void garbageInTheLog() {
+        openWithoutMerges();
+        volume.fillUntil(24_000);
+        side.seal();
+        for (int i = 0; i < 20; i++) {
+            if (SmallVolume.refusal(() -> side.put(0, 2_500)) != null) {
+                run.idle(SETTLE);
+                side.put(0, 2_500);
+            }
+        }
+        assertTrue(merges() > 0);
+    }
+
+    /** Commits that free space wait for merges, which take any garbage and retained deletes, rather than fail. */
+    private void shrinkAll() {
+        side.options = side.options.keepChanges(Duration.ofDays(dice.of(0, 1)));
+        openWithoutMerges();
+        volume.fill();
+        int stride = dice.of(1, 9);
+        int length = dice.of(1_000, 1_800);
+        volume.fillers().filter(key -> key % stride == 0).limit(30).forEach(key -> side.put(key, length));
+        assertTrue(merges() > 0);
+    }
+
+    /** A value that is too long for the space of deletes can be moved, but only while merges can return the loan. */
+    private void borrow() {
+        int kind = run.inTurn(5, dice);
+        side.options = side.options.segmentLength(2 * SmallVolume.SEGMENT_LENGTH);
+        if (kind == 0) {
+            side.open();
+        } else {
+            openWithoutMerges();
+        }
+        int length = 20_000 + dice.below(10_000);
+        side.put(0, length);
+        volume.fill();
+        if (kind == 1) {
+            volume.linkAll();
+        }
+        for (int key = 0; key < 3; key++) {
+            int from = key;
+            int same = side.recordLength(from) - side.recordLength(from + 1, 0);
+            StoreFullException refusal = SmallVolume.refusal(() -> side.apply(List.of(from), Map.of(from + 1, same)));
+            assertEquals(kind > 1, refusal == null, () -> "a move of " + length + " bytes: " + refusal);
+            if (refusal != null) {
+                break;
+            }
+        }
+        volume.fillers().limit(30).forEach(side::delete);
+    }
+
+    /** A batch needs room for its copy, until a merge has split its segment. */
+    private void longBatch() {
+        boolean automatic = dice.oneIn(2);
+        if (automatic) {
+            openWithoutMerges();
+        } else {
+            side.open();
+        }
+        int keys = 100;
+        int length = 1_100;
+        volume.fillUntil(dice.of(150_000, 300_000));
+        boolean fits = volume.spare() > 250_000;
+        StoreFullException refusal = SmallVolume.refusal(() -> side.putBatch(0, keys, length));
+        assertEquals(fits, refusal == null, () -> "a batch without room for its copy: " + refusal);
+        if (refusal != null) {
+            assertTrue(refusal.needed().orElseThrow() < 2.25 * keys * (length + 100), refusal::toString);
+            side.put(0, keys * length); // needs no copy
+            side.apply(List.of(), Map.of(1, 100, 2, 100));
+            return;
+        }
+        volume.fill();
+        if (!automatic) {
+            assertTrue(volume.liveBytes() < 0.7 * SmallVolume.BYTES, "no room is kept for the copy");
+            side.delete(0);
+            side.store().merge();
+        }
+        run.idle(SETTLE);
+        side.store()
+                .stats()
+                .segments()
+                .forEach(segment -> assertTrue(segment.liveBytes() <= SmallVolume.BYTES, segment::toString));
+    }
+
+    /** Expired values free a full disk without any call, even if it has no room for the tombstones of blobs. */
+    private void expire() {
+        side.options = side.options.blobThreshold(3_000);
+        open(MergePolicy.automatic());
+        WriteOptions expiring = WriteOptions.defaults().timeToLive(Duration.ofMinutes(5));
+        int length = dice.of(2_500, 3_500);
+        IntStream.range(0, 30).forEach(key -> side.put(key, side.value(length), expiring));
+        volume.fill();
+        if (length > 3_000 && dice.oneIn(2)) {
+            run.log("another program takes the reserve too");
+            side.close();
+            Disks.delete(side.files, "RESERVE");
+            side.files.capacity(side.files.used() + 8_000);
+            side.open();
+        }
+        run.scheduler.shiftClock(Duration.ofMinutes(5).toMillis());
+        Arrays.fill(side.versions, 0, 30, 0);
+        run.idle(Duration.ofMinutes(5));
+        assertEquals(List.of(), Disks.list(side.files, ".blob"));
+        side.put(0, 2_000);
+    }
+
+    /** While a snapshot keeps the inputs of merges, refusals say so, and merges do not take the rest of the space. */
+    private void snapshot() {
+        open(MergePolicy.automatic());
+        volume.fill();
+        long[] seen = side.versions.clone();
+        try (Snapshot snapshot = side.store().snapshot()) {
+            side.apply(
+                    volume.fillers()
+                            .limit(40)
+                            .filter(key -> key % 8 != 0)
+                            .boxed()
+                            .toList(),
+                    Map.of());
+            run.idle(SETTLE);
+            StoreFullException refusal = assertThrows(StoreFullException.class, () -> side.put(0, 2_000));
+            assertTrue(refusal.getMessage().contains("snapshot"), refusal::getMessage);
+            assertTrue(side.store().stats().space().pinnedBytes() > 0);
+            side.assertHolds(snapshot, seen);
+        }
+        run.idle(Duration.ofMinutes(2));
+        assertEquals(0, side.store().stats().space().pinnedBytes());
+        side.put(0, 2_000);
+    }
+}

@@ -1,0 +1,167 @@
+package io.stave.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.CorruptionException;
+import io.stave.MergePolicy;
+import io.stave.StoreListener;
+import io.stave.engine.common.ScrubSettings;
+import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.Fault;
+import io.stave.simulation.DamagedFiles.Stored;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** The scrub reads each file once per period, at an even pace, and reports damage but no passing failure. */
+final class ScrubDrill implements StoreListener {
+
+    private static final int KEYS = 100;
+    private static final Duration PERIOD = Duration.ofMinutes(10);
+
+    private final Simulation run;
+    private final Dice dice;
+    private final SideStore side;
+    private final List<String> heard = new ArrayList<>();
+
+    /** The files that the scrub has read, in order. */
+    private final List<String> visited = new ArrayList<>();
+
+    private ScrubDrill(Simulation run, Dice dice, SideStore side) {
+        this.run = run;
+        this.dice = dice;
+        this.side = side;
+    }
+
+    static void run(Simulation run, Dice dice) {
+        try (SideStore side = new SideStore(run, dice, KEYS)) {
+            ScrubDrill drill = new ScrubDrill(run, dice, side);
+            side.open();
+            side.putAll(300);
+            IntStream.range(0, 3).forEach(key -> side.put(key, 2_000));
+            side.close();
+            side.options = side.options.listener(drill).scrubPeriod(PERIOD);
+            side.settings = side.settings.withScrub(new ScrubSettings(0, dice.of(1 << 10, 16 << 10)));
+            side.atOpen = process -> process.onRead = drill::read;
+            side.open();
+            run.ledger.make(
+                    Check.SCRUB,
+                    run.inTurn(dice, drill::pace, drill::failReads, drill::changeFiles, drill::mendDeadDamage));
+        }
+    }
+
+    @Override
+    public void corrupted(CorruptionException damage) {
+        heard.add(damage.file());
+    }
+
+    private void read(String name) {
+        boolean scrubs = Thread.currentThread().getName().equals("stave-scrub") && name.matches(".*[.](seg|blob)");
+        if (scrubs && (visited.isEmpty() || !visited.get(visited.size() - 1).equals(name))) {
+            visited.add(name);
+        }
+    }
+
+    /** A new process goes on where the last has stopped, or a minute earlier if that was killed. */
+    private void pace() {
+        List<String> files = Stream.of(".seg", ".blob")
+                .flatMap(kind -> Disks.list(side.files, kind).stream())
+                .sorted()
+                .toList();
+        boolean kills = dice.oneIn(2);
+        for (int quarter = 1; quarter <= 8; quarter++) {
+            run.idle(PERIOD.dividedBy(4).minusSeconds(2));
+            assertEquals(
+                    files.size() * quarter / 4.0,
+                    visited.size(),
+                    kills ? 3 : 1.5,
+                    "files after " + quarter + " quarters");
+            if (quarter == 2) {
+                if (kills) {
+                    side.kill();
+                }
+                side.reopen();
+            }
+        }
+        assertEquals(files, visited.stream().distinct().toList());
+        assertTrue(side.store().health().scrubAge().compareTo(PERIOD.plusMinutes(1)) < 0);
+    }
+
+    /** A sector that fails again and again is damage. A disk that fails all reads for a while is not. */
+    private void failReads() {
+        side.files.failFrom(1, Fault.EIO.on(Fault.Call.READ));
+        run.idle(Duration.ofMinutes(6));
+        side.files.heal();
+        String name = side.newest(20).file();
+        side.process().badSectors.put(name, 0);
+        assertEquals(List.of(), heard);
+        run.idle(PERIOD.plusMinutes(4));
+        assertEquals(List.of(name), heard);
+        assertEquals(
+                side.newest(2).blob(), visited.stream().max(String::compareTo).orElseThrow(), "the scrub is stuck");
+    }
+
+    /** It reports a file that is missing, unless the store has deleted it, and reports it after a crash too. */
+    private void changeFiles() {
+        run.idle(Duration.ofSeconds(5));
+        String missing = dice.of(side.newest(50).file(), side.newest(1).blob());
+        side.put(0, 10);
+        side.store().setExpiry(side.keys.key(2), Instant.ofEpochMilli(run.millis() + 1_000));
+        side.put(30, 10);
+        side.store().merge(List.of(SegmentNames.parse(side.newest(31).file()).orElseThrow()));
+        byte[] content = Disks.read(side.files, missing);
+        Disks.delete(side.files, missing);
+        run.idle(PERIOD);
+        assertEquals(List.of(missing), heard);
+        side.kill();
+        side.files.damage(missing, content);
+        assertTrue(
+                Disks.manifest(side.files).damagedBlobs().size()
+                                + Disks.manifest(side.files).segments().stream()
+                                        .filter(ListedSegment::damaged)
+                                        .count()
+                        == 1,
+                "the damage is not recorded");
+        side.open();
+        run.idle(Duration.ofSeconds(5));
+        assertEquals(List.of(), side.store().health().problems());
+    }
+
+    /** Damage in the active segment, or in a dropped record, goes as soon as its key does. */
+    private void mendDeadDamage() {
+        boolean automatic = dice.oneIn(2);
+        side.options = side.options.mergePolicy(automatic ? PolicyDrill.LAX : MergePolicy.manual());
+        side.reopen();
+        side.drop(90, 91);
+        for (boolean drops : List.of(false, true)) {
+            side.putBatch(10, 20, 50);
+            side.store().sync();
+            Stored victim = side.newest(12);
+            side.files.flip(victim.file(), victim.end() - 1);
+            assertThrows(CorruptionException.class, () -> side.read(side.store(), 12));
+            run.idle(Duration.ofSeconds(5));
+            assertTrue(side.store().health().describe().contains(victim.file()));
+            if (drops) {
+                side.drop(12, 13);
+            } else {
+                side.put(12, 10);
+            }
+            if (automatic) {
+                run.idle(Duration.ofSeconds(10));
+            } else {
+                side.assertHolds(side.checkpoint(), side.versions);
+                run.idle(Duration.ofSeconds(3));
+            }
+            assertFalse(side.files.has(victim.file()), () -> victim + " stays");
+            assertEquals(List.of(), side.store().health().problems());
+        }
+        side.check();
+    }
+}

@@ -1,0 +1,245 @@
+package io.stave.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.CheckpointOptions;
+import io.stave.CheckpointReport;
+import io.stave.CorruptionException;
+import io.stave.ReadOnlyStave;
+import io.stave.StoreIOException;
+import io.stave.WriteOptions;
+import io.stave.engine.StoreInternals;
+import io.stave.engine.backup.SimulatedRestore;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.FileHeader;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.repair.SimulatedRepair;
+import io.stave.simulation.DamagedFiles.Stored;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The update of a checkpoint keeps its intact files, completes it, and never replaces it with something worse (I20).
+ */
+final class UpdateDrill {
+
+    private static final int KEYS = 16;
+    private static final CheckpointOptions QUICK =
+            CheckpointOptions.defaults().verify(false).link(false);
+
+    private final Simulation run;
+    private final Dice dice;
+    private final SideStore side;
+    private SimulatedDirectory target;
+    private final long[] saved;
+
+    private UpdateDrill(Simulation run, Dice dice, SideStore side) {
+        this.run = run;
+        this.dice = dice;
+        this.side = side;
+        side.open();
+        side.putAll(400);
+        side.put(0, SideStore.BLOB_THRESHOLD + 1);
+        side.seal();
+        this.target = side.checkpoint();
+        this.saved = side.versions.clone();
+    }
+
+    static void run(Simulation run, Dice dice) {
+        try (SideStore side = new SideStore(run, dice, KEYS)) {
+            UpdateDrill drill = new UpdateDrill(run, dice, side);
+            run.ledger.make(
+                    Check.CHECKPOINT_UPDATE,
+                    run.inTurn(
+                            dice,
+                            drill::replaceBadCopy,
+                            drill::keepFromDamagedMerge,
+                            drill::completeCaches,
+                            drill::rollBack,
+                            drill::loseManifest,
+                            drill::queue,
+                            drill::expiredBlob));
+        }
+    }
+
+    private CheckpointReport update(CheckpointOptions options) {
+        return side.checkpoint(run.host.access(target), options);
+    }
+
+    private void assertRefusedAsDamaged(String file, CheckpointOptions options) {
+        assertEquals(
+                file,
+                assertThrows(CorruptionException.class, () -> update(options)).file());
+    }
+
+    /** A short file is replaced, but only if the store's is intact, since most of the short one may be. */
+    private void replaceBadCopy() {
+        for (String suffix : List.of(".seg", ".blob")) {
+            String name = Disks.list(target, suffix).get(0);
+            byte[] whole = Disks.read(target, name);
+            target.damage(name, Arrays.copyOf(whole, whole.length - 1));
+            int live = whole.length / 2;
+            side.files.flip(name, live);
+            assertRefusedAsDamaged(name, QUICK);
+            assertEquals(whole.length - 1, Disks.read(target, name).length);
+            side.files.flip(name, live);
+            assertEquals(1, update(QUICK).copied());
+            assertArrayEquals(whole, Disks.read(target, name));
+        }
+    }
+
+    /** The output of a merge is verified before it replaces intact records. New records are only on request. */
+    private void keepFromDamagedMerge() {
+        side.put(1, 10);
+        side.put(KEYS - 1, 10);
+        side.store().merge();
+        run.idle(Duration.ofSeconds(2));
+        Stored copy = side.newest(2);
+        side.files.flip(copy.file(), copy.end() - 1);
+        assertRefusedAsDamaged(copy.file(), QUICK);
+        side.assertHolds(target, saved);
+
+        side.put(2, 10);
+        update(QUICK); // once the store has removed the damage
+        side.assertHolds(target, side.versions);
+    }
+
+    /** It adds the hints and tables that are missing or outdated, and a verifying one leaves out a damaged hint. */
+    private void completeCaches() {
+        side.settings = side.settings.withImageKeys(2);
+        side.reopen();
+        for (int i = 0; i < 2; i++) {
+            Disks.delete(target, Disks.list(target, ".hint").get(0));
+            side.putAll(20);
+            side.seal();
+            run.idle(Duration.ofSeconds(30));
+            update(QUICK.link(dice.oneIn(2)));
+            for (String suffix : List.of(".hint", ".table")) {
+                assertEquals(Disks.list(side.files, suffix), Disks.list(target, suffix));
+                Disks.list(target, suffix)
+                        .forEach(name ->
+                                assertArrayEquals(Disks.read(side.files, name), Disks.read(target, name), name));
+            }
+        }
+        String hint = Disks.list(side.files, ".hint").get(0);
+        side.files.flip(hint, FileHeader.LENGTH + 10);
+        target = new SimulatedDirectory();
+        update(QUICK.verify(true));
+        assertFalse(target.has(hint), "a damaged hint is copied");
+    }
+
+    /** A store that was rolled back is refused, whether it is behind the checkpoint or has gone another way. */
+    private void rollBack() {
+        side.close();
+        SimulatedDirectory earlier = side.copy();
+        side.open();
+        side.putAll(50);
+        update(QUICK);
+        Map<String, ByteBuffer> before = Disks.contents(target);
+        side.close();
+        side.files = earlier;
+        side.open();
+        for (int step = 0; step < 3; step++) {
+            String message = assertThrows(IllegalArgumentException.class, () -> update(QUICK))
+                    .getMessage();
+            assertTrue(message.contains("rolled back"), message);
+            assertEquals(before, Disks.contents(target));
+            side.putAll(50);
+            if (step == 1) {
+                side.store().merge();
+            }
+        }
+    }
+
+    /** If an interrupted update also loses its MANIFEST, the advice of an open leads to a whole checkpoint. */
+    private void loseManifest() {
+        side.putAll(400);
+        side.store().merge();
+        SimulatedDirectory start = target;
+        for (int i = 0; i < 12; i++) {
+            target = start.afterCrash(CrashState.everything());
+            ProcessDirectory process = run.host.access(target);
+            if (dice.oneIn(2)) {
+                process.dieAfterCommit(1 + dice.below(5), dice.below(6));
+            } else {
+                process.dieAfter(dice.below(80));
+            }
+            try {
+                side.checkpoint(process, QUICK);
+            } catch (StoreIOException e) {
+                assertTrue(process.isDead(), e::toString);
+            }
+            target = target.afterCrash(Disks.anyCrash(target, dice));
+            boolean mixed = Disks.list(target, ".seg").size()
+                    > Disks.manifest(target).segments().size();
+            Disks.delete(target, "MANIFEST");
+            String advice = RecoveryDrill.refusal(run, side, target).getMessage();
+            assertTrue(!mixed || advice.contains("Copy its file CHECKPOINT.tmp"), advice);
+            if (advice.contains("Copy its file")) {
+                assertThrows(CorruptionException.class, () -> SimulatedRepair.plan(run.host.access(target)));
+                target.damage("MANIFEST", Disks.read(target, "CHECKPOINT.tmp"));
+                try (ReadOnlyStave copy = run.host.openReadOnly(target)) {
+                    boolean isOld = copy.getEntry(side.keys.key(1)).version() == saved[1];
+                    side.assertHolds(copy, isOld ? saved : side.versions);
+                }
+            }
+        }
+    }
+
+    /** Updates that are started together are made in order, each with the state at its call. */
+    private void queue() {
+        ProcessDirectory process = run.host.access(target);
+        process.beforeSegmentSync =
+                () -> run.scheduler.sleep(Duration.ofSeconds(1).toNanos());
+        List<CompletableFuture<CheckpointReport>> reports = new ArrayList<>();
+        List<Long> versions = new ArrayList<>();
+        for (int key = 1; key <= 4; key++) {
+            versions.add(side.put(key, 10));
+            reports.add(StoreInternals.checkpointAsync(side.store(), process, QUICK));
+        }
+        assertFalse(reports.get(0).isDone(), "the calls wait for the copies");
+        assertEquals(
+                versions,
+                reports.stream()
+                        .map(Simulation::join)
+                        .map(CheckpointReport::version)
+                        .toList());
+        side.assertHolds(target, side.versions);
+        side.putAll(10);
+        side.store().merge();
+        run.idle(Duration.ofSeconds(2));
+        assertEquals(0, side.store().stats().space().pinnedBytes());
+    }
+
+    /** A checkpoint needs no file for a blob that has expired, but does for one that has yet to. */
+    private void expiredBlob() {
+        Instant now = Instant.ofEpochMilli(run.millis());
+        side.put(1, side.value(600), WriteOptions.defaults().expiry(now.plusSeconds(100)));
+        side.put(2, side.value(600), WriteOptions.defaults().expiry(now.plusSeconds(1_000)));
+        update(QUICK);
+        List<String> blobs = side.liveBlobs(target);
+        run.scheduler.shiftClock(200_000);
+        side.versions[1] = 0;
+        Disks.delete(target, blobs.get(1));
+        SimulatedDirectory restored = new SimulatedDirectory();
+        SimulatedRestore.run(run.host.access(target), run.host.access(restored));
+        side.assertHolds(restored, side.versions);
+
+        Disks.delete(target, blobs.get(2));
+        assertThrows(
+                RuntimeException.class,
+                () -> SimulatedRestore.run(run.host.access(target), run.host.access(new SimulatedDirectory())));
+        update(QUICK);
+        side.assertHolds(target, side.versions);
+    }
+}
