@@ -10,19 +10,23 @@ import io.stave.engine.common.KeyBytes;
 import io.stave.engine.common.SteppedLoad;
 import io.stave.engine.damage.Scrubber;
 import io.stave.engine.drop.Purger;
+import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.image.ImageSaver;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.CompactKeydir;
 import io.stave.engine.log.PeriodicSync;
 import io.stave.engine.merge.BackgroundMerge;
 import io.stave.engine.recovery.KeydirLoad;
+import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.transaction.TransactionContext;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Field;
+import java.lang.reflect.Method;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
 /** Gives tests access to internals of an open store that the public API does not expose. */
@@ -170,5 +174,17 @@ public final class StoreInternals {
 
     public static Purger purger(Stave store) {
         return components(store).purger;
+    }
+
+    /** Lowers the limit on versions that the MANIFEST has reserved, as millions of writes would use it up. */
+    public static void reserveVersionsUpTo(Stave store, long version) {
+        try {
+            Method edit = ManifestEditor.class.getDeclaredMethod("edit", UnaryOperator.class);
+            edit.setAccessible(true);
+            UnaryOperator<Manifest> lower = manifest -> manifest.withSequenceCeiling(version);
+            edit.invoke(components(store).storage.manifestEditor, lower);
+        } catch (ReflectiveOperationException e) {
+            throw new AssertionError(e);
+        }
     }
 }

@@ -14,6 +14,7 @@ import io.stave.StoreFullException;
 import io.stave.WriteOptions;
 import io.stave.engine.format.hint.HintWriter;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.model.Keys;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -82,6 +83,15 @@ final class AdmissionDrill {
         assertEquals(used, side.files.used(), "a refused put has written something");
         side.put(0, (int) usable - overhead);
         assertEquals(DiskRoom.Level.LOW, side.store().health().disk().level());
+
+        Batch drops = new Batch();
+        IntStream.range(0, 100).forEach(i -> drops.dropRange(Keys.value(i, 100), null));
+        assertTrue(
+                assertThrows(StoreFullException.class, () -> side.store().apply(drops))
+                                .needed()
+                                .orElseThrow()
+                        > 3 * 100 * 100,
+                "drops need room in MANIFESTs");
     }
 
     private int overhead(int key) {
@@ -166,7 +176,7 @@ final class AdmissionDrill {
         long spare = volume.spare();
         side.process().beforeSegmentSync =
                 () -> run.scheduler.sleep(Duration.ofMillis(200).toNanos());
-        boolean asynchronous = dice.oneIn(2);
+        boolean asynchronous = run.either(dice);
         int[] fillers = volume.fillers().toArray();
         List<CompletableFuture<?>> writers = new ArrayList<>();
         for (int i = 0; i < 16; i++) {

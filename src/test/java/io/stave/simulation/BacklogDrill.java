@@ -86,7 +86,7 @@ final class BacklogDrill {
                 side.put(KEYS - 1 - Disks.list(side.files, ".blob").size(), 2_000);
             }
         };
-        boolean drops = dice.oneIn(2);
+        boolean drops = run.either(dice);
         int processes = runUntilOneWaits(
                 drops
                         ? () -> {

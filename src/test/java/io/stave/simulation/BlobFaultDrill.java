@@ -93,6 +93,11 @@ final class BlobFaultDrill {
                 assertNoOtherFiles();
             }
         }
+        BlobUpload begun = store.beginUpload(side.keys.key(2));
+        try (Stave crashed = side.open(side.files.afterCrash(CrashState.syncedOnly()))) {
+            crashed.resumeUpload(begun.id()).abort();
+        }
+        begun.abort();
         undeletedJournal(value);
     }
 
@@ -173,7 +178,7 @@ final class BlobFaultDrill {
     /** The close waits for the put, which either succeeds or deletes its file. */
     private void closeMeanwhile() {
         side.settings = side.settings.withLargeBytes(600);
-        for (int i = 0; i < 6; i++) {
+        for (int i = 0; i < 12; i++) {
             Stave store = side.open();
             side.put(0, 10);
             boolean inBatch = dice.oneIn(2);
@@ -192,9 +197,10 @@ final class BlobFaultDrill {
                 }
             });
             run.scheduler.sleep(dice.upTo(3 * run.configuration.fsyncNanos()));
-            side.close();
+            store.close();
             List<String> left = Disks.list(side.files, ".blob");
             Simulation.join(put);
+            side.close();
             assertEquals(side.liveBlobs(side.files), left);
         }
         side.open();

@@ -58,6 +58,8 @@ enum Check {
     NO_EXCEPTION(50),
     /** After a failed fsync, a store refuses all writes, changes no file, and serves reads. */
     STOPPED_STORE(99),
+    /** After an OutOfMemoryError, a store works or has stopped, and has each write completely or not at all. */
+    ERRORS(99),
     /** The log has no exception of an unexpected type. */
     LOG(99),
     /** A closed store holds no file, mapping, memory or lock. */

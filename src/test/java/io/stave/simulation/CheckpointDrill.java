@@ -96,6 +96,7 @@ final class CheckpointDrill {
         CheckpointOptions options = anyOptions();
         List<String> hints = Disks.list(side.files, ".hint");
         run.log("update the drill's checkpoint, " + options);
+        long began = run.millis();
         CheckpointReport report = side.checkpoint(run.host.access(target), options);
         saved = side.versions.clone();
         SimulatedDirectory durable = target.afterCrash(CrashState.syncedOnly());
@@ -110,6 +111,9 @@ final class CheckpointDrill {
         assertTrue(durable.has("CHECKPOINT") && !target.has("CHECKPOINT.tmp"), "the markers");
         assertEquals(side.liveBlobs(target).size(), report.blobs(), side.drops ? report.blobs() : 0);
         assertNull(report.preserved());
+        assertFalse(
+                report.duration().isNegative() || report.duration().toMillis() > run.millis() - began + 1,
+                report::toString);
         for (String name : dataFiles(target)) {
             assertTrue(options.link() || !run.hardware.isLink(target, name, side.files), () -> name + " is a link");
             String hint = DamagedFiles.hint(name);

@@ -152,10 +152,19 @@ class ChecksFailTest {
                     case ADMISSION -> () -> withStatsOfTheMainStore("stats", Operation.ADMISSION_DRILL);
                     case RELIEF -> () -> withStatsOfTheMainStore("stats", Operation.RELIEF_DRILL);
                     case GROWTH -> () -> withStatsOfTheMainStore("stats", Operation.GROWTH_DRILL);
-                    case BACKLOG -> () -> withLie("merge", (store, in, truth) -> null, Operation.BACKLOG_DRILL);
+                    case BACKLOG -> () -> withLie("put", ChecksFailTest::writeASegmentFirst, Operation.BACKLOG_DRILL);
                     case GROUPS -> () -> withStatsOfTheMainStore("stats", Operation.GROUP_DRILL);
-                    case REOPEN -> () -> withStatsOfTheMainStore("stats", Operation.REOPEN_DRILL);
+                    case REOPEN ->
+                        () -> withLie(
+                                "recoveryReport",
+                                (store, in, truth) -> run.host.store().recoveryReport(),
+                                Operation.REOPEN_DRILL);
                     case LOG_SEGMENTS -> () -> withStatsOfTheMainStore("stats", Operation.LOG_DRILL);
+                    case ERRORS ->
+                        () -> withLie(
+                                "apply",
+                                (store, in, truth) -> store.apply(new Batch().put(new byte[1], new byte[1])),
+                                Operation.ERROR_DRILL);
                     case LAST_COPY -> this::loseTheBackupsFiles;
                     case STRAY_FILE -> this::hideAStrayFile;
                     case FOREIGN_FILE ->
@@ -472,6 +481,11 @@ class ChecksFailTest {
         CheckpointReport report = StoreInternals.checkpoint(run.host.store(), run.host.access(target));
         Disks.delete(target, Disks.list(target, ".seg").get(0));
         run.reports.checkpointed(report, target, false, true);
+    }
+
+    private static @Nullable Object writeASegmentFirst(Stave store, Object[] arguments, Truth truth) throws Throwable {
+        IntStream.range(0, 10).forEach(i -> store.put(new byte[1], new byte[400]));
+        return truth.call();
     }
 
     private void repeatTheFirstRecoveryReport() {

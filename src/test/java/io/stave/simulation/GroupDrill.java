@@ -11,6 +11,7 @@ import io.stave.Durability;
 import io.stave.Overflow;
 import io.stave.Stats;
 import io.stave.Stave;
+import io.stave.StoreBusyException;
 import io.stave.StoreClosedException;
 import io.stave.StoreFailedException;
 import io.stave.StoreIOException;
@@ -62,7 +63,9 @@ final class GroupDrill {
                             drill::endWhileBlocked,
                             drill::interrupt,
                             drill::failAppend,
-                            drill::keepOrder));
+                            drill::keepOrder,
+                            drill::dependOnTwoGroups,
+                            drill::writeInCallback));
         }
     }
 
@@ -78,7 +81,7 @@ final class GroupDrill {
     /** A reader that has seen one write of a batch sees all others (I5). */
     private void readBatches() {
         int rounds = 60;
-        boolean drops = dice.oneIn(2);
+        boolean drops = run.either(dice);
         side.store().apply(batch(0, false));
         CompletableFuture<?> writer = run.scheduler.start(
                 () -> IntStream.rangeClosed(1, rounds).forEach(round -> store.apply(batch(round, drops))));
@@ -146,7 +149,7 @@ final class GroupDrill {
 
     /** A close or a failed fsync ends the wait for room. */
     private void endWhileBlocked() {
-        boolean closes = dice.oneIn(2);
+        boolean closes = run.either(dice);
         slowDownFsyncs(Duration.ofSeconds(5));
         CompletableFuture<Long> first = putAsync(0, ASYNC_BYTES, SYNC);
         CompletableFuture<?> blocked = run.scheduler.start(() -> putAsync(1, 100, SYNC));
@@ -218,6 +221,35 @@ final class GroupDrill {
         side.check();
         side.kill();
         side.open();
+        side.check();
+    }
+
+    /** A condition that fails because of a pending write returns only when that is durable (I2). */
+    private void dependOnTwoGroups() {
+        slowDownFsyncs(Duration.ofSeconds(1));
+        for (boolean newerFails : List.of(true, false)) {
+            CompletableFuture<Long> older = putAsync(0, 10, SYNC);
+            run.idle(Duration.ofMillis(100));
+            CompletableFuture<Long> newer = putAsync(1, 10, SYNC);
+            long pending = LongStream.of(side.versions).max().orElseThrow() + 1;
+            Batch batch = newerFails
+                    ? new Batch().require(side.keys.key(0), pending).require(side.keys.key(1), 1)
+                    : new Batch().require(side.keys.key(1), pending + 1).require(side.keys.key(0), 1);
+            assertEquals(1, store.apply(batch.put(new byte[1], new byte[1])).failedCondition());
+            assertEquals(pending + 1, store.getEntry(side.keys.key(1)).version(), "it has not waited");
+            Simulation.join(older);
+            Simulation.join(newer);
+        }
+    }
+
+    /** A callback runs on the thread that makes room, so it cannot wait for room. */
+    private void writeInCallback() {
+        slowDownFsyncs(Duration.ofSeconds(1));
+        Simulation.join(putAsync(0, 10, SYNC).thenRun(() -> {
+            var unused = putAsync(1, ASYNC_BYTES, SYNC);
+            assertThrows(StoreBusyException.class, () -> putAsync(2, 100, SYNC));
+        }));
+        run.idle(Duration.ofSeconds(3));
         side.check();
     }
 }

@@ -60,7 +60,7 @@ final class GrowthDrill {
 
     /** A manual merge copies all linked segments or none, and merges the others either way. */
     private void mergeLinked() {
-        boolean fits = dice.oneIn(2);
+        boolean fits = run.either(dice);
         linkAndDelete(fits ? dice.of(250_000, 350_000) : dice.of(100_000, 180_000));
         List<SegmentStats> linked = side.store().stats().segments().stream()
                 .filter(segment -> volume.isLinked(segment.fileName()))
@@ -118,7 +118,7 @@ final class GrowthDrill {
                 side.store().merge();
             }
         }
-        boolean automatic = dice.oneIn(2);
+        boolean automatic = run.either(dice);
         side.options = side.options
                 .compression(Compression.NONE)
                 .mergePolicy(automatic ? MergePolicy.automatic() : MergePolicy.manual());

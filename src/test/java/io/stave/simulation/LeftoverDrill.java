@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -8,7 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.BlobUpload;
 import io.stave.CheckpointOptions;
 import io.stave.CorruptionException;
+import io.stave.MergeReport;
 import io.stave.Stave;
+import io.stave.engine.backup.SimulatedRestore;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.CrashState;
@@ -52,7 +55,8 @@ final class LeftoverDrill {
                             drill::foreignBlob,
                             drill::inputOfDamagedOutput,
                             drill::undeletedInput,
-                            drill::fullDisk));
+                            drill::fullDisk,
+                            drill::segmentOfALaterCopy));
         }
     }
 
@@ -72,6 +76,7 @@ final class LeftoverDrill {
         side.open();
         assertTrue(health().contains(record.file()), this::health);
         assertTrue(side.files.has(record.blob()), "the blob is deleted");
+        run.assertWarned("Skipping blob cleanup");
         side.checkpoint(run.host.access(target), CheckpointOptions.defaults().link(false));
         side.assertHolds(target, side.versions);
         side.files.flip(record.file(), record.end() - 1);
@@ -83,7 +88,7 @@ final class LeftoverDrill {
     private void missingBlob() {
         side.put(0, BLOB_LENGTH);
         String blob = side.newest(0).blob();
-        boolean dropped = dice.oneIn(2);
+        boolean dropped = run.either(dice);
         if (dropped) {
             side.drop(0, 1);
         }
@@ -113,6 +118,7 @@ final class LeftoverDrill {
         side.atOpen = process -> process.unreadable.add(journals.get(2));
         side.open();
         side.atOpen = process -> {};
+        run.assertWarned(journals.get(2) + " cannot be read");
         side.delete(0);
         run.idle(Duration.ofSeconds(dice.of(0, 2)));
         side.store().sync();
@@ -140,8 +146,31 @@ final class LeftoverDrill {
         side.open();
         assertTrue(health().contains(foreign), this::health);
         assertEquals(List.of(foreign), Disks.list(side.files, ".blob"));
+        run.assertWarned(foreign);
         Disks.delete(side.files, foreign);
         assertEquals(List.of(), side.store().health().problems());
+    }
+
+    /** After a clean close, a segment with records is never garbage, even under an id that the store has yet to use. */
+    private void segmentOfALaterCopy() {
+        side.close();
+        SimulatedDirectory restored = new SimulatedDirectory();
+        side.open();
+        SimulatedRestore.run(run.host.access(side.checkpoint()), run.host.access(restored));
+        side.put(0, 10);
+        MergeReport report = side.store()
+                .merge(List.of(SegmentNames.parse(side.newest(1).file()).orElseThrow()));
+        String output = SegmentNames.segment(report.outputs().get(0));
+        side.close();
+        side.open(restored).close();
+        Disks.copy(side.files, restored, output);
+        restored.damage(SegmentNames.segment(1 << 20), new byte[SegmentHeader.LENGTH + 100]);
+        try (Stave store = side.open(restored)) {
+            assertTrue(store.health().describe().contains(output), store.health()::describe);
+            IntStream.range(0, 30).forEach(i -> store.put(new byte[1], new byte[400]));
+        }
+        assertArrayEquals(Disks.read(side.files, output), Disks.read(restored, output));
+        assertFalse(restored.has(SegmentNames.segment(1 << 20)), "a torn header stays");
     }
 
     /** Merges, and returns the directory from before. */
@@ -183,6 +212,7 @@ final class LeftoverDrill {
     private void undeletedInput() {
         side.process().refusesToDelete = name -> name.endsWith(".seg");
         merge();
+        run.assertWarned("could not be deleted");
         side.reopen();
         assertEquals(List.of(), side.store().health().problems());
         side.close();
@@ -193,7 +223,7 @@ final class LeftoverDrill {
 
     /** There is no room for a MANIFEST until the leftovers or the keydir image are deleted. */
     private void fullDisk() {
-        boolean hasImage = dice.oneIn(2);
+        boolean hasImage = run.either(dice);
         side.settings = side.settings.withImageKeys(hasImage ? 2 : side.settings.imageKeys());
         side.reopen();
         SimulatedDirectory before = merge();

@@ -15,6 +15,7 @@ import io.stave.StoreFailedException;
 import io.stave.StoreIOException;
 import io.stave.StoreListener;
 import io.stave.WriteOptions;
+import io.stave.engine.StoreInternals;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintReader;
 import io.stave.engine.format.segment.RecordKind;
@@ -62,7 +63,8 @@ final class LogDrill implements StoreListener {
                             drill::syncInTime,
                             drill::undo,
                             drill::failSeals,
-                            drill::loseFile));
+                            drill::loseFile,
+                            drill::useUpVersions));
         }
     }
 
@@ -83,7 +85,7 @@ final class LogDrill implements StoreListener {
     /** Each segment is full, has one hint entry per key, and is reported to the listener. */
     private void fill() {
         side.open();
-        boolean deletes = run.inTurn(2, dice) == 0;
+        boolean deletes = run.either(dice);
         for (int i = 0; i < 120; i++) {
             if (deletes && dice.oneIn(4)) {
                 side.delete(side.anyKey());
@@ -233,7 +235,7 @@ final class LogDrill implements StoreListener {
 
     /** Writes go on meanwhile. Health says what fails, and the work is made up for without a call. */
     private void failSeals() {
-        String refused = run.inTurn(2, dice) == 0 ? "MANIFEST.tmp" : ".hint.tmp";
+        String refused = run.either(dice) ? "MANIFEST.tmp" : ".hint.tmp";
         side.open();
         side.put(0, 10);
         AtomicInteger attempts = new AtomicInteger();
@@ -270,5 +272,33 @@ final class LogDrill implements StoreListener {
             run.idle(Duration.ofSeconds(70));
         }
         side.assertHolds(durable(), side.versions);
+        run.assertWarned("restored from memory");
+    }
+
+    /** More are reserved well in advance, so that no crash lets a version be used twice (I3). */
+    private void useUpVersions() {
+        Stave store = openWithLongSegments();
+        long last = side.put(0, 10);
+        StoreInternals.reserveVersionsUpTo(store, last + (3 << 20));
+        side.process().refusesToCreate = "MANIFEST.tmp"::equals;
+        last = side.put(0, 10); // the reservation can wait
+        side.process().refusesToCreate = name -> false;
+        StoreInternals.reserveVersionsUpTo(store, last + 2);
+        side.process().refusesToCreate = "MANIFEST.tmp"::equals;
+        assertThrows(StoreIOException.class, () -> side.put(0, 10));
+        side.process().refusesToCreate = name -> false;
+        side.putAll(10);
+        long ceiling = Disks.manifest(durable()).sequenceCeiling();
+        assertTrue(ceiling > side.versions[KEYS - 1] + (1 << 23), "versions are reserved up to " + ceiling);
+        side.kill();
+        for (int open = 0; open < 2; open++) {
+            side.files = durable();
+            side.open();
+            long reserved = Disks.manifest(durable()).sequenceCeiling();
+            long version = side.put(0, 10);
+            assertTrue(version > ceiling && version <= reserved, "a version is not reserved by the open");
+            ceiling = reserved;
+            side.kill();
+        }
     }
 }

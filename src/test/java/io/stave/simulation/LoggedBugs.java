@@ -35,16 +35,21 @@ final class LoggedBugs extends Handler implements AutoCloseable {
     @Override
     public void publish(LogRecord record) {
         run.trace(() -> record.getMessage() + (record.getThrown() == null ? "" : ": " + record.getThrown()));
+        if (record.getLevel() == Level.WARNING && Thread.currentThread() instanceof ControlledThread) {
+            run.warnings.add(record.getMessage());
+        }
         if (first == null && Thread.currentThread() instanceof ControlledThread && isBug(record.getThrown())) {
             first = record.getThrown();
         }
     }
 
-    private static boolean isBug(@Nullable Throwable thrown) {
+    private boolean isBug(@Nullable Throwable thrown) {
         boolean expected = thrown instanceof IOException
                 || thrown instanceof UncheckedIOException
                 || thrown instanceof StaveException
-                || thrown instanceof BadHintException;
+                || thrown instanceof BadHintException
+                || (thrown instanceof OutOfMemoryError
+                        && (run.scheduler.refusedThreads > 0 || ErrorDrill.INJECTED.equals(thrown.getMessage())));
         return thrown != null && (!expected || isBug(thrown.getCause()));
     }
 

@@ -4,26 +4,20 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.Compression;
 import io.stave.MergePlan;
 import io.stave.MergeReport;
-import io.stave.Options;
 import io.stave.RecoveryReport;
 import io.stave.SegmentStats;
 import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.StoreListener;
-import io.stave.WriteOptions;
 import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.simulation.DamagedFiles.Stored;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -34,13 +28,15 @@ import java.util.stream.Stream;
 final class MergeDrill implements StoreListener {
 
     private static final int KEYS = 64;
-    private static final int TEMPLATE_LENGTH = 240;
 
     private final Simulation run;
     private final Dice dice;
     private final SideStore side;
     private final List<MergeReport> heard = new ArrayList<>();
     private boolean hintsAreIntact = true;
+
+    /** If not, the store may remember that some tombstones have to stay. */
+    private boolean reopened;
 
     private MergeDrill(Simulation run, Dice dice, SideStore side) {
         this.run = run;
@@ -52,11 +48,7 @@ final class MergeDrill implements StoreListener {
         try (SideStore side = new SideStore(run, dice, KEYS)) {
             MergeDrill drill = new MergeDrill(run, dice, side);
             side.options = side.options.listener(drill);
-            if (dice.oneIn(3)) {
-                drill.compress();
-                return;
-            }
-            if (dice.oneIn(6)) {
+            if (run.inTurn(5, dice) == 0) {
                 drill.mergeManyKeys();
                 return;
             }
@@ -75,7 +67,8 @@ final class MergeDrill implements StoreListener {
     }
 
     private void merge(boolean all) {
-        if (dice.oneIn(2)) {
+        reopened = dice.oneIn(2);
+        if (reopened) {
             side.reopen();
         }
         side.seal();
@@ -94,10 +87,11 @@ final class MergeDrill implements StoreListener {
                 .toList();
         unreadable.forEach(id -> side.process().unreadable.add(SegmentNames.segment(id)));
         List<String> hints = Disks.list(side.files, ".hint");
-        boolean damagesHint = !hints.isEmpty() && dice.oneIn(3);
-        hintsAreIntact &= !damagesHint;
-        if (damagesHint) {
+        if (!hints.isEmpty() && dice.oneIn(5)) {
+            hintsAreIntact = false;
             run.repairs.flip(side.files, dice.among(hints), dice);
+        } else if (dice.oneIn(3)) {
+            hints.stream().filter(hint -> dice.oneIn(2)).forEach(hint -> Disks.delete(side.files, hint));
         }
         heard.clear();
         run.log("merge " + (all ? "all" : chosen) + ", but cannot read " + unreadable);
@@ -106,6 +100,7 @@ final class MergeDrill implements StoreListener {
         run.idle(Duration.ofSeconds(2));
         run.ledger.make(Check.MERGE_REPORT, () -> {
             assertEquals(Set.copyOf(unreadable), Set.copyOf(report.unreadableSegments()));
+            unreadable.forEach(id -> run.assertWarned(SegmentNames.segment(id) + " cannot be read"));
             assertEquals(
                     report.isEmpty() ? List.of() : List.of(report),
                     heard.stream()
@@ -150,7 +145,7 @@ final class MergeDrill implements StoreListener {
         assertTrue(garbage <= reported && reported <= garbage + markers, segment::toString);
     }
 
-    private static void checkPlan(MergePlan plan, List<SegmentStats> segments, List<Long> chosen, boolean all) {
+    private void checkPlan(MergePlan plan, List<SegmentStats> segments, List<Long> chosen, boolean all) {
         for (SegmentStats segment : segments) {
             boolean isInput = plan.segmentIds().contains(segment.id());
             boolean needed = segment.deadBytes() > 0 || (all && segment.tombstoneBytes() > 0);
@@ -160,6 +155,17 @@ final class MergeDrill implements StoreListener {
                     segment::toString);
             assertEquals(!isInput, plan.excluded().stream().anyMatch(one -> one.segmentId() == segment.id()));
         }
+        // Tombstones count unless an older segment that is not merged has garbage, which they may shadow.
+        long gain = 0;
+        for (SegmentStats input : plan.inputs()) {
+            boolean mayShadow = segments.stream()
+                    .anyMatch(other -> !chosen.contains(other.id())
+                            && other.deadBytes() > 0
+                            && other.minVersion() < input.maxVersion());
+            gain += input.deadBytes() + (mayShadow ? 0 : input.tombstoneBytes());
+        }
+        long forecast = plan.reclaimableBytes();
+        assertTrue(forecast == gain || (forecast < gain && !reopened), plan::toString);
         plan.excluded().forEach(exclusion -> assertFalse(exclusion.reason().isBlank(), exclusion::toString));
         assertEquals(
                 plan.inputs().stream().mapToLong(SegmentStats::length).sum(),
@@ -269,44 +275,5 @@ final class MergeDrill implements StoreListener {
         long bytes =
                 written.stream().mapToLong(record -> record.record().length()).sum();
         assertTrue(outputs <= 1 + bytes / (SideStore.SEGMENT_LENGTH - 500), "too many outputs");
-    }
-
-    /** Only a dictionary can compress these values. Once half of them are deleted, it must not keep their content. */
-    private void compress() {
-        Options withoutSetting = side.options.segmentLength(dice.of(16 << 10, 64 << 10));
-        side.options = withoutSetting.compression(Compression.ZSTD);
-        Stave store = side.open();
-        Random random = new Random(dice.seed());
-        byte[][] templates = new byte[2][TEMPLATE_LENGTH];
-        Stream.of(templates).forEach(random::nextBytes);
-        for (int key = 0; key < KEYS; key++) {
-            byte[] value = Arrays.copyOf(templates[key % 2], TEMPLATE_LENGTH + Long.BYTES);
-            ByteBuffer.wrap(value).putLong(TEMPLATE_LENGTH, random.nextLong());
-            side.put(key, value, WriteOptions.defaults());
-        }
-        long plain = store.stats().space().diskBytes();
-        store.merge();
-        run.ledger.make(Check.ENCODING, () -> {
-            long compressed = store.stats().space().diskBytes();
-            assertTrue(compressed < 0.7 * plain, () -> plain + " bytes are compressed to " + compressed);
-            assertTrue(store.merge().isEmpty(), "a second merge has work");
-        });
-        if (dice.oneIn(2)) {
-            // Without a setting, a store stays compressed.
-            side.options = dice.oneIn(2) ? side.options : withoutSetting;
-            side.reopen();
-        }
-        IntStream.range(0, KEYS / 2).forEach(i -> side.delete(2 * i));
-        side.store().merge();
-        side.check();
-        run.ledger.make(Check.ENCODING, () -> {
-            Stats.Space space = side.store().stats().space();
-            assertTrue(space.diskBytes() < 0.5 * plain, space::toString);
-        });
-        side.close();
-        byte[] deleted = Arrays.copyOfRange(templates[0], 100, 120);
-        run.ledger.make(Check.MERGE_GARBAGE, () -> Disks.list(side.files, "")
-                .forEach(
-                        name -> assertEquals(-1, Disks.indexOf(side.files, name, deleted), "deleted data in " + name)));
     }
 }

@@ -14,6 +14,7 @@ import io.stave.engine.format.segment.SegmentHeader;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
@@ -47,7 +48,8 @@ final class PaceDrill implements StoreListener {
                             drill::smallSegments,
                             drill::tombstones,
                             drill::dying,
-                            drill::failing));
+                            drill::failing,
+                            drill::wakeForGarbage));
             side.check();
         }
     }
@@ -164,6 +166,12 @@ final class PaceDrill implements StoreListener {
         side.seal();
         run.idle(Duration.ofMinutes(dice.of(1, 10)));
         assertTrue(rounds.size() <= 1 && stats().space().tombstoneBytes() > 2_000, rounds::toString);
+        long before = stats().merges().bytesWritten();
+        for (int i = 0; i < 4; i++) { // other merges give them no reason to be looked at again
+            IntStream.range(0, 10).forEach(j -> side.put(2, 350));
+            side.seal();
+        }
+        assertTrue(stats().merges().bytesWritten() - before < 2_000, rounds::toString);
         IntStream.range(0, KEYS).filter(key -> key % 5 >= 2).forEach(key -> side.put(key, 20));
         side.seal();
         run.idle(SETTLE);
@@ -236,5 +244,31 @@ final class PaceDrill implements StoreListener {
                 .filter(segment -> segment.state() == SegmentStats.State.SEALED)
                 .forEach(segment ->
                         assertTrue(side.files.has(DamagedFiles.hint(segment.fileName())), segment::toString));
+    }
+
+    /**
+     * Garbage starts a merge although no segment is sealed. Slow deletions get pauses, and count as pinned meanwhile.
+     */
+    private void wakeForGarbage() {
+        side.options = side.options.mergePolicy(MergePolicy.automatic());
+        side.open();
+        IntStream.range(0, 40).forEach(key -> side.put(key, 450));
+        side.seal();
+        side.put(KEYS - 1, 1);
+        run.idle(SETTLE);
+        List<Long> deletions = new ArrayList<>();
+        side.process().refusesToDelete = name -> {
+            if (name.endsWith(".seg") && deletions.add(run.millis())) {
+                run.scheduler.sleep(Duration.ofMillis(100).toNanos());
+            }
+            return false;
+        };
+        side.apply(IntStream.range(0, 40).boxed().toList(), Map.of());
+        run.idle(Duration.ofMillis(700));
+        assertTrue(stats().space().pinnedBytes() > SideStore.SEGMENT_LENGTH, stats().space()::toString);
+        run.idle(SETTLE);
+        assertEquals(5, deletions.size());
+        IntStream.range(1, 5)
+                .forEach(i -> assertEquals(500, deletions.get(i) - deletions.get(i - 1), 50, deletions::toString));
     }
 }

@@ -122,6 +122,7 @@ final class PolicyDrill {
     /** The times are relative to the clock, so that the time zone makes no difference. */
     private void window() {
         makeGarbage(150);
+        run.scheduler.shiftClock(Duration.ofHours(dice.of(0, 12)).toMillis());
         LocalTime now = LocalTime.ofInstant(Instant.ofEpochMilli(run.millis()), ZoneId.systemDefault());
         boolean isOpen = dice.oneIn(3);
         LocalTime from = now.plusSeconds(isOpen ? -10 : 30);

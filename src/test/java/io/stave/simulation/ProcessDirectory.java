@@ -61,6 +61,7 @@ final class ProcessDirectory implements StoreDirectory {
     private final Map<Object, String> open = new IdentityHashMap<>();
     private final SharedSync namesSync = new SharedSync(this::syncNames); // as in a real directory
     private long callsLeft = Long.MAX_VALUE;
+    private long callsUntilError;
     private int commitsLeft;
     private long callsAfterCommit;
     private ProcessDirectory root = this;
@@ -99,6 +100,11 @@ final class ProcessDirectory implements StoreDirectory {
         }
     }
 
+    /** Counts from 1. With 0, no call does. */
+    void runOutOfMemoryAt(int call) {
+        callsUntilError = call;
+    }
+
     void survive() {
         commitsLeft = 0;
         callsLeft = isDead() ? 0 : Long.MAX_VALUE;
@@ -121,6 +127,9 @@ final class ProcessDirectory implements StoreDirectory {
             throw call == Call.FORCE || call == Call.FORCE_NAMES ? new ForceFailedException(name, killed) : killed;
         }
         root.callsLeft--;
+        if (--root.callsUntilError == 0) {
+            throw new OutOfMemoryError(ErrorDrill.INJECTED);
+        }
     }
 
     private static void failIf(boolean fails, String name) throws IOException {
@@ -279,7 +288,7 @@ final class ProcessDirectory implements StoreDirectory {
     public long totalBytes() throws IOException {
         enter(Call.SPACE, "", 0);
         disk.totalBytes(); // may fail
-        return volume == null ? hardware.volumeBytes() : SmallVolume.BYTES;
+        return volume == null ? hardware.volumeBytes() : volume.bytes;
     }
 
     @Override

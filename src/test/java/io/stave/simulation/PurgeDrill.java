@@ -64,24 +64,30 @@ final class PurgeDrill {
     /** A drop empties it, even if its keys share its segment or the change feed has to give up its deletes. */
     private void fullDisk() {
         SmallVolume volume = new SmallVolume(run, side);
-        boolean automatic = dice.oneIn(2);
+        boolean automatic = run.either(dice);
         side.options = side.options
                 .keepChanges(Duration.ofDays(1))
                 .mergePolicy(automatic ? MergePolicy.automatic() : MergePolicy.manual());
         side.open();
         long start = side.put(0, 10);
-        boolean droppedEarlier = run.inTurn(2, dice) == 0;
+        boolean droppedEarlier = run.either(dice);
         if (droppedEarlier) { // and its tombstones wait for a snapshot until the disk is full
-            side.settings = side.settings.withDropStepKeys(2048);
+            side.settings = side.settings.withDropStepKeys(512);
             side.options = side.options.snapshotBytes(64 << 10);
             side.reopen();
             side.putBatch(1, SmallVolume.FIRST_FILLER, 100);
+            side.seal();
         }
         try (Snapshot unused = side.store().snapshot()) {
             if (droppedEarlier) {
                 side.drop(1, SmallVolume.FIRST_FILLER);
             }
             volume.fill();
+        }
+        if (!droppedEarlier) { // these are in the segment that the drop would go to
+            volume.fillers().limit(6).forEach(key -> side.put(key, 1_900));
+        } else {
+            run.idle(Duration.ofSeconds(10));
         }
         side.drop(1, KEYS);
         if (!automatic) {

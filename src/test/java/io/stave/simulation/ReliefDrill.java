@@ -47,7 +47,8 @@ final class ReliefDrill {
                             drill::borrow,
                             drill::longBatch,
                             drill::expire,
-                            drill::snapshot));
+                            drill::snapshot,
+                            drill::split));
             side.check();
             run.ledger.make(Check.SURVIVORS, () -> side.assertHolds(side.copy(), side.versions));
         }
@@ -93,7 +94,9 @@ final class ReliefDrill {
 
     private void garbageInTheLog() {
         openWithoutMerges();
-        volume.fillUntil(24_000);
+        volume.fillUntil(30_000);
+        run.idle(SETTLE);
+        volume.fillUntil(11_000);
         side.seal();
         for (int i = 0; i < 20; i++) {
             if (SmallVolume.refusal(() -> side.put(0, 2_500)) != null) {
@@ -142,17 +145,12 @@ final class ReliefDrill {
         volume.fillers().limit(30).forEach(side::delete);
     }
 
-    /** A batch needs room for its copy, until a merge has split its segment. */
+    /** A batch needs room for its copy. */
     private void longBatch() {
-        boolean automatic = dice.oneIn(2);
-        if (automatic) {
-            openWithoutMerges();
-        } else {
-            side.open();
-        }
+        side.open();
         int keys = 100;
         int length = 1_100;
-        volume.fillUntil(dice.of(150_000, 300_000));
+        volume.fillUntil(run.either(dice) ? 150_000 : 300_000);
         boolean fits = volume.spare() > 250_000;
         StoreFullException refusal = SmallVolume.refusal(() -> side.putBatch(0, keys, length));
         assertEquals(fits, refusal == null, () -> "a batch without room for its copy: " + refusal);
@@ -163,16 +161,9 @@ final class ReliefDrill {
             return;
         }
         volume.fill();
-        if (!automatic) {
-            assertTrue(volume.liveBytes() < 0.7 * SmallVolume.BYTES, "no room is kept for the copy");
-            side.delete(0);
-            side.store().merge();
-        }
-        run.idle(SETTLE);
-        side.store()
-                .stats()
-                .segments()
-                .forEach(segment -> assertTrue(segment.liveBytes() <= SmallVolume.BYTES, segment::toString));
+        assertTrue(volume.liveBytes() < 0.7 * SmallVolume.BYTES, "no room is kept for the copy");
+        side.delete(0);
+        side.store().merge();
     }
 
     /** Expired values free a full disk without any call, even if it has no room for the tombstones of blobs. */
@@ -219,5 +210,36 @@ final class ReliefDrill {
         run.idle(Duration.ofMinutes(2));
         assertEquals(0, side.store().stats().space().pinnedBytes());
         side.put(0, 2_000);
+    }
+
+    /** Once space runs low, merges split the segment of a very long batch, and puts get the room for its copy. */
+    private void split() {
+        int bytes = 8 * SmallVolume.BYTES;
+        SmallVolume larger = new SmallVolume(run, side, bytes);
+        boolean automatic = run.either(dice);
+        if (automatic) {
+            openWithoutMerges();
+        } else {
+            side.open();
+        }
+        side.putBatch(0, 60, 20_000);
+        int key = 60;
+        while (SmallVolume.refusal(put(key, 50_000)) == null) {
+            key++;
+        }
+        if (!automatic) {
+            assertTrue(larger.liveBytes() < 0.65 * bytes, "no room is kept for the copy");
+            side.store().merge();
+        }
+        run.idle(SETTLE);
+        side.store()
+                .stats()
+                .segments()
+                .forEach(segment -> assertTrue(segment.length() <= SmallVolume.BYTES, segment::toString));
+        assertTrue(larger.liveBytes() + larger.spare() > 0.75 * bytes, "the reserve has not shrunk");
+    }
+
+    private Runnable put(int key, int length) {
+        return () -> side.put(key, new byte[length], WriteOptions.defaults());
     }
 }

@@ -89,7 +89,7 @@ final class RestoreDrill {
 
     /** The store deletes every file that the backup needs. That has the state at its start, and pins nothing later. */
     private void replaceAllMeanwhile() {
-        boolean outside = run.inTurn(2, dice) == 0;
+        boolean outside = run.either(dice);
         side.drop(5, 8);
         long last = side.put(9, 10);
         long[] state = side.versions.clone();
@@ -165,7 +165,7 @@ final class RestoreDrill {
     /** A live record that is lost or damaged fails a backup, unless an earlier one has it. */
     private void loseFile() {
         side.seal();
-        boolean hasEarlier = dice.oneIn(2);
+        boolean hasEarlier = run.either(dice);
         if (hasEarlier) {
             backUp(true, QUIET);
         }
@@ -176,7 +176,7 @@ final class RestoreDrill {
                 Disks.list(intact, ".seg").get(0), side.liveBlobs(intact).get(0))) {
             side.files = intact.afterCrash(CrashState.everything());
             SimulatedDirectory damaged = checkpoint.afterCrash(CrashState.everything());
-            boolean deletes = dice.oneIn(2);
+            boolean deletes = run.either(dice);
             for (SimulatedDirectory files : List.of(side.files, damaged)) {
                 if (deletes) {
                     Disks.delete(files, name);

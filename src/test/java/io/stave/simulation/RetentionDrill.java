@@ -39,7 +39,9 @@ final class RetentionDrill {
             run.idle(Duration.ofSeconds(2));
             for (int quarter = 0; quarter < 7; quarter++) {
                 if (dice.oneIn(3)) {
-                    side.reopen();
+                    side.store().sync();
+                    dice.<Runnable>of(side::kill, side::close).run();
+                    side.open();
                 }
                 side.put(KEYS - 1, 100);
                 side.store().merge();
@@ -54,7 +56,23 @@ final class RetentionDrill {
                 }
             }
             side.check();
+            if (chosen) {
+                run.ledger.make(Check.RETENTION, () -> setClockBack(run, side, period));
+            }
         }
+    }
+
+    /** That does not shorten the period. */
+    private static void setClockBack(Simulation run, SideStore side, Duration period) {
+        side.delete(KEYS - 1);
+        side.store().merge();
+        run.scheduler.shiftClock(-Duration.ofDays(100).toMillis());
+        side.store().merge();
+        assertTrue(side.store().stats().space().tombstoneBytes() > 0, "a delete is dropped early");
+        run.scheduler.shiftClock(Duration.ofDays(100).plus(period.dividedBy(2)).toMillis());
+        side.store().merge();
+        assertTrue(
+                side.store().stats().space().tombstoneBytes() > 0, "a delete is dropped once the clock is corrected");
     }
 
     /** Reading the feed extends the default retention, but not for the deletes that it has already. */

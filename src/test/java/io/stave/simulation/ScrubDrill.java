@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.CorruptionException;
 import io.stave.MergePolicy;
 import io.stave.StoreListener;
+import io.stave.WriteOptions;
 import io.stave.engine.common.ScrubSettings;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.SegmentNames;
@@ -16,6 +17,7 @@ import io.stave.simulation.DamagedFiles.Stored;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -53,7 +55,13 @@ final class ScrubDrill implements StoreListener {
             side.open();
             run.ledger.make(
                     Check.SCRUB,
-                    run.inTurn(dice, drill::pace, drill::failReads, drill::changeFiles, drill::mendDeadDamage));
+                    run.inTurn(
+                            dice,
+                            drill::pace,
+                            drill::failReads,
+                            drill::changeFiles,
+                            drill::mendDeadDamage,
+                            drill::damageExpiredBlob));
         }
     }
 
@@ -75,13 +83,13 @@ final class ScrubDrill implements StoreListener {
                 .flatMap(kind -> Disks.list(side.files, kind).stream())
                 .sorted()
                 .toList();
-        boolean kills = dice.oneIn(2);
+        boolean kills = run.either(dice);
         for (int quarter = 1; quarter <= 8; quarter++) {
             run.idle(PERIOD.dividedBy(4).minusSeconds(2));
             assertEquals(
                     files.size() * quarter / 4.0,
                     visited.size(),
-                    kills ? 3 : 1.5,
+                    kills ? 2.2 : 1.5,
                     "files after " + quarter + " quarters");
             if (quarter == 2) {
                 if (kills) {
@@ -136,7 +144,7 @@ final class ScrubDrill implements StoreListener {
 
     /** Damage in the active segment, or in a dropped record, goes as soon as its key does. */
     private void mendDeadDamage() {
-        boolean automatic = dice.oneIn(2);
+        boolean automatic = run.either(dice);
         side.options = side.options.mergePolicy(automatic ? PolicyDrill.LAX : MergePolicy.manual());
         side.reopen();
         side.drop(90, 91);
@@ -162,6 +170,23 @@ final class ScrubDrill implements StoreListener {
             assertFalse(side.files.has(victim.file()), () -> victim + " stays");
             assertEquals(List.of(), side.store().health().problems());
         }
+        side.check();
+    }
+
+    /** Its corrupt record keeps neither its file nor those of the others from being deleted (I23). */
+    private void damageExpiredBlob() {
+        IntStream.range(0, 3)
+                .forEach(key ->
+                        side.put(key, side.value(600), WriteOptions.defaults().timeToLive(Duration.ofSeconds(30))));
+        side.seal();
+        Stored victim = side.newest(1);
+        side.files.flip(victim.file(), victim.end() - 1);
+        Arrays.fill(side.versions, 0, 3, 0);
+        run.idle(Duration.ofMinutes(1));
+        assertEquals(List.of(), Disks.list(side.files, ".blob"));
+        assertEquals(KEYS - 3, side.store().peekStats().keys());
+        side.store().merge();
+        assertEquals(List.of(), side.store().health().problems());
         side.check();
     }
 }

@@ -72,6 +72,9 @@ final class SideStore implements AutoCloseable {
     /** Whether the drill has stopped the store, whose close may then throw. */
     boolean failed;
 
+    /** Whether an Error may have made it forget a file. Its lock must go all the same. */
+    boolean mayLeak;
+
     private final Simulation run;
     private final Dice dice;
     private final Map<Long, byte[]> values = new HashMap<>();
@@ -126,7 +129,14 @@ final class SideStore implements AutoCloseable {
                         "a close",
                         e);
             }
-            run.ledger.make(Check.LEAKS, () -> assertEquals(List.of(), process.held(), "after a drill"));
+            run.ledger.make(
+                    Check.LEAKS,
+                    () -> assertEquals(
+                            List.of(),
+                            process.held().stream()
+                                    .filter(held -> !mayLeak || held.equals("LOCK"))
+                                    .toList(),
+                            "after a drill"));
         }
     }
 

@@ -1,5 +1,7 @@
 package io.stave.simulation;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.engine.format.compression.Dictionary;
@@ -33,7 +35,7 @@ final class Simulation {
     private static final long MAX_POINTS = 400_000;
 
     private static final int MAX_REAL_COPIES = 4;
-    private static final int MAX_COMBINATIONS = 10;
+    private static final int MAX_COMBINATIONS = 12;
 
     final Configuration configuration;
     final VirtualScheduler scheduler;
@@ -55,6 +57,9 @@ final class Simulation {
     final Repairs repairs = new Repairs(this);
     final Reports reports = new Reports(this);
     final Promises promises = new Promises(this);
+
+    /** The warnings in the log of any store. */
+    final List<String> warnings = new ArrayList<>();
 
     /** Stands between the checks and the store. Only the tests of the checks replace it. */
     UnaryOperator<Stave> lie = UnaryOperator.identity();
@@ -193,6 +198,16 @@ final class Simulation {
 
     Runnable inTurn(Dice dice, Runnable... cases) {
         return cases[inTurn(cases.length, dice)];
+    }
+
+    boolean either(Dice dice) {
+        return inTurn(2, dice) == 0;
+    }
+
+    void assertWarned(String text) {
+        assertTrue(
+                warnings.stream().anyMatch(warning -> warning.contains(text)),
+                () -> "no warning has " + text + ": " + warnings);
     }
 
     long millis() {

@@ -24,6 +24,8 @@ final class SmallVolume {
     /** No put fits into this. */
     private static final int REMAINDER = 90;
 
+    final int bytes;
+
     private final Simulation run;
     private final SideStore side;
     private final Map<String, Integer> links = new HashMap<>();
@@ -31,9 +33,14 @@ final class SmallVolume {
     private int nextFiller = FIRST_FILLER;
 
     SmallVolume(Simulation run, SideStore side) {
+        this(run, side, BYTES);
+    }
+
+    SmallVolume(Simulation run, SideStore side, int bytes) {
+        this.bytes = bytes;
         this.run = run;
         this.side = side;
-        side.files.capacity(BYTES);
+        side.files.capacity(bytes);
         side.options = side.options.segmentLength(SEGMENT_LENGTH).blobThreshold(BYTES);
         side.atOpen = process -> process.volume = this;
     }
@@ -54,7 +61,7 @@ final class SmallVolume {
         run.log("remove the links");
         links.clear();
         held = 0;
-        side.files.capacity(BYTES);
+        side.files.capacity(bytes);
     }
 
     boolean isLinked(String name) {
@@ -64,7 +71,7 @@ final class SmallVolume {
     void deleted(String name) {
         if (isLinked(name)) {
             held += links.remove(name);
-            side.files.capacity(BYTES - held);
+            side.files.capacity(bytes - held);
         }
     }
 

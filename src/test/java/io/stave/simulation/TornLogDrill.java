@@ -11,12 +11,14 @@ import io.stave.engine.backup.CheckpointView;
 import io.stave.engine.backup.RunningStore;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.RecordKind;
+import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.simulation.DamagedFiles.Stored;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 
@@ -67,10 +69,21 @@ final class TornLogDrill {
         if (victim.sequence() == 0) {
             return;
         }
-        run.log("damage " + victim);
-        log.files.flip(victim.file(), victim.end() - 1);
+        boolean zeroed = victim.record().offset() > SegmentHeader.LENGTH
+                && log.withData().contains(log.segments.higherKey(victim.file()) + "")
+                && dice.oneIn(3);
+        run.log((zeroed ? "lose all from " : "damage ") + victim);
+        if (zeroed) { // only the link of the next segment shows that something is missing
+            byte[] content = Disks.read(log.files, victim.file());
+            Arrays.fill(content, victim.record().offset(), content.length, (byte) 0);
+            log.files.damage(victim.file(), content);
+        } else {
+            log.files.flip(victim.file(), victim.end() - 1);
+        }
         boolean synced = log.listed(victim.file()).length() >= victim.end()
-                || records.subList(index, records.size()).stream().anyMatch(later -> vouchesFor(later, victim, log))
+                || records.subList(index, records.size()).stream()
+                        .anyMatch(later ->
+                                !(zeroed && later.file().equals(victim.file())) && vouchesFor(later, victim, log))
                 || log.segments.tailMap(victim.file(), false).keySet().stream()
                         .anyMatch(later -> log.listed(later).length() > 0);
         if (synced) {

@@ -3,6 +3,7 @@ package io.stave.simulation;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -27,6 +28,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 
 /**
  * The update of a checkpoint keeps its intact files, completes it, and never replaces it with something worse (I20).
@@ -68,7 +70,8 @@ final class UpdateDrill {
                             drill::rollBack,
                             drill::loseManifest,
                             drill::queue,
-                            drill::expiredBlob));
+                            drill::expiredBlob,
+                            drill::preserveTwice));
         }
     }
 
@@ -241,5 +244,25 @@ final class UpdateDrill {
                 () -> SimulatedRestore.run(run.host.access(target), run.host.access(new SimulatedDirectory())));
         update(QUICK);
         side.assertHolds(target, side.versions);
+    }
+
+    /** After each repair that loses a record, the checkpoint with its last copy is kept, next to the earlier ones. */
+    private void preserveTwice() {
+        List<long[]> states = new ArrayList<>();
+        for (int key = 1; key <= 2; key++) {
+            states.add(side.versions.clone());
+            side.close();
+            Stored victim = side.newest(key);
+            side.files.flip(victim.file(), victim.end() - 1);
+            new Repairer(run, side).repair(side.files);
+            side.versions[key] = 0;
+            side.open();
+            assertNotNull(update(QUICK).preserved());
+            run.assertWarned("so that is kept in");
+        }
+        List<SimulatedDirectory> preserved =
+                target.afterCrash(CrashState.syncedOnly()).subdirectories();
+        assertEquals(2, preserved.size());
+        IntStream.range(0, 2).forEach(i -> side.assertHolds(preserved.get(i), states.get(i)));
     }
 }

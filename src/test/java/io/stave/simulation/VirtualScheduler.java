@@ -45,6 +45,11 @@ final class VirtualScheduler {
     /** In real time, how long a thread may keep its turn. */
     private static final long WATCHDOG_SECONDS = 120;
 
+    /** Whether the store can start no thread. */
+    boolean refusesThreads;
+
+    int refusedThreads;
+
     private final double switchRate;
     private final double stallRate;
     private final int processors;
@@ -375,6 +380,10 @@ final class VirtualScheduler {
 
         @Override
         protected void spawn(Runnable task) {
+            if (refusesThreads) {
+                refusedThreads++;
+                throw new OutOfMemoryError(ErrorDrill.INJECTED);
+            }
             VirtualScheduler.this.spawn(task);
         }
 

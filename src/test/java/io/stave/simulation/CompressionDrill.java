@@ -1,0 +1,165 @@
+package io.stave.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Compression;
+import io.stave.MergePolicy;
+import io.stave.Options;
+import io.stave.Stats;
+import io.stave.WriteOptions;
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordKind;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Random;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntUnaryOperator;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Only a dictionary can compress these values, each of which is a random template and a few bytes of its own. */
+final class CompressionDrill {
+
+    private static final int KEYS = 512;
+    private static final int TEMPLATE_LENGTH = 240;
+    private static final int VALUE_LENGTH = TEMPLATE_LENGTH + Long.BYTES;
+    private static final Duration SETTLE = Duration.ofSeconds(30);
+
+    private final Simulation run;
+    private final Dice dice;
+    private final SideStore side;
+    private final Options withoutSetting;
+    private final Random random;
+    private final byte[][] templates = new byte[4][TEMPLATE_LENGTH];
+
+    private CompressionDrill(Simulation run, Dice dice, SideStore side) {
+        this.run = run;
+        this.dice = dice;
+        this.side = side;
+        this.random = new Random(dice.seed());
+        this.withoutSetting = side.options.segmentLength(32 << 10);
+        side.options = withoutSetting.compression(Compression.ZSTD);
+        Stream.of(templates).forEach(random::nextBytes);
+    }
+
+    static void run(Simulation run, Dice dice) {
+        try (SideStore side = new SideStore(run, dice, KEYS)) {
+            CompressionDrill drill = new CompressionDrill(run, dice, side);
+            run.ledger.make(
+                    Check.ENCODING,
+                    run.inTurn(dice, drill::eraseDeleted, drill::share, drill::followValues, drill::awaitSetting));
+            side.check();
+        }
+    }
+
+    private void put(int first, int end, IntUnaryOperator template) {
+        for (int key = first; key < end; key++) {
+            byte[] value = Arrays.copyOf(templates[template.applyAsInt(key)], VALUE_LENGTH);
+            ByteBuffer.wrap(value).putLong(TEMPLATE_LENGTH, random.nextLong());
+            side.put(key, value, WriteOptions.defaults());
+        }
+    }
+
+    private void assertCompressedTo(double share) {
+        Stats stats = side.store().stats();
+        assertTrue(stats.space().liveBytes() < share * stats.keys() * VALUE_LENGTH, stats.segments()::toString);
+    }
+
+    private long dictionaries() {
+        return side.records(side.files).stream()
+                .filter(record -> record.kind() == RecordKind.DICTIONARY
+                        && record.record().length() > RecordFormat.HEADER_LENGTH)
+                .map(record -> SegmentRecord.content(side.files, record.file())
+                        .slice(
+                                record.record().offset() + RecordFormat.HEADER_LENGTH,
+                                record.record().length() - RecordFormat.HEADER_LENGTH))
+                .distinct()
+                .count();
+    }
+
+    /** A manual merge leaves no piece of a deleted value, not even in a dictionary that other segments share. */
+    private void eraseDeleted() {
+        boolean shared = run.either(dice);
+        side.open();
+        put(0, 128, key -> key % 2);
+        side.store().merge();
+        assertCompressedTo(0.6);
+        assertTrue(side.store().merge().isEmpty(), "a second merge has work");
+        if (shared) {
+            put(128, 256, key -> 1);
+            side.store().merge();
+        }
+        if (dice.oneIn(2)) {
+            side.options = withoutSetting; // the store stays compressed
+            side.reopen();
+        }
+        IntStream.range(0, 64).forEach(i -> side.delete(2 * i));
+        side.store().merge();
+        assertCompressedTo(0.6);
+        assertTrue(side.store().merge().isEmpty(), "a second merge has work");
+        run.idle(Duration.ofSeconds(2));
+        byte[] deleted = Arrays.copyOfRange(templates[0], 100, 120);
+        Disks.list(side.files, "")
+                .forEach(name -> assertEquals(-1, Disks.indexOf(side.files, name, deleted), "deleted data in " + name));
+    }
+
+    /** Background merges give segments with the same kind of values the same dictionary, and combine them. */
+    private void share() {
+        side.options = side.options.mergePolicy(MergePolicy.automatic().smallSegments(3));
+        side.open();
+        for (int round = 0; round < 4; round++) {
+            put(112 * round, 112 * round + 112, key -> key % 2);
+            side.seal();
+            run.idle(SETTLE);
+        }
+        assertCompressedTo(0.5);
+        assertEquals(1, dictionaries());
+        assertTrue(
+                side.store().stats().segments().size() <= 4,
+                side.store().stats().segments()::toString);
+        IntStream.range(0, 280).forEach(side::delete);
+        run.idle(SETTLE);
+        assertCompressedTo(0.5);
+        assertEquals(1, dictionaries());
+    }
+
+    /** New kinds of values get new dictionaries. Small segments that need their own are not merged again and again. */
+    private void followValues() {
+        side.options = side.options.mergePolicy(MergePolicy.automatic().smallSegments(2));
+        side.open();
+        for (int round = 0; round < 4; round++) {
+            int template = round;
+            put(112 * round, 112 * round + 112, key -> template);
+            side.seal();
+            run.idle(SETTLE);
+        }
+        assertCompressedTo(0.5);
+        Stats.Merges before = side.store().stats().merges();
+        assertTrue(before.bytesWritten() < 4 * side.store().stats().space().diskBytes(), before::toString);
+        long changes = run.hardware.changes();
+        run.idle(Duration.ofMinutes(5));
+        assertEquals(changes, run.hardware.changes(), "an idle store changes files");
+    }
+
+    /** A setting that is not ready yet leaves the store as it is, and applies without a call once it is. */
+    private void awaitSetting() {
+        AtomicBoolean ready = new AtomicBoolean();
+        side.options = withoutSetting.compression(Compression.ZSTD, ready::get).mergePolicy(MergePolicy.automatic());
+        side.open();
+        put(0, 128, key -> 0);
+        side.seal();
+        run.idle(SETTLE);
+        assertEquals(0, side.store().stats().merges().count());
+        ready.set(true);
+        run.idle(SETTLE);
+        assertCompressedTo(0.5);
+
+        side.options = withoutSetting.compression(Compression.NONE).mergePolicy(MergePolicy.automatic());
+        side.reopen();
+        run.idle(SETTLE);
+        assertEquals(0, dictionaries());
+        assertTrue(side.store().stats().space().liveBytes() > 128 * VALUE_LENGTH);
+    }
+}

@@ -1,0 +1,191 @@
+package io.stave.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Snapshot;
+import io.stave.Stave;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.repair.RepairPlan;
+import io.stave.simulation.DamagedFiles.Stored;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** What a repair takes from other files must not undo the deletes, drops and writes that came later. */
+final class SupplyDrill {
+
+    private static final int KEYS = 40;
+
+    private final Simulation run;
+    private final Dice dice;
+    private final SideStore side;
+    private final Repairer repairer;
+
+    private SupplyDrill(Simulation run, Dice dice, SideStore side) {
+        this.run = run;
+        this.dice = dice;
+        this.side = side;
+        this.repairer = new Repairer(run, side);
+    }
+
+    static void run(Simulation run, Dice dice) {
+        try (SideStore side = new SideStore(run, dice, KEYS)) {
+            SupplyDrill drill = new SupplyDrill(run, dice, side);
+            side.open();
+            side.putAll(300);
+            run.ledger.make(
+                    Check.EXACT_REPAIR,
+                    run.inTurn(
+                            dice,
+                            drill::dropFromBackup,
+                            drill::logFromCopy,
+                            drill::rolledBack,
+                            drill::staleManifest,
+                            drill::twoLosses,
+                            drill::droppedBlob));
+        }
+    }
+
+    private SimulatedDirectory lose(String segment, boolean andManifest) {
+        SimulatedDirectory files = side.copy();
+        Disks.delete(files, segment, DamagedFiles.hint(segment), andManifest ? "MANIFEST" : "none");
+        return files;
+    }
+
+    /** The segment of an unfinished drop is gone, and the backup's copy of it is damaged elsewhere. */
+    private void dropFromBackup() {
+        SimulatedDirectory backup;
+        try (Snapshot unused = side.store().snapshot()) {
+            side.drop(0, 10);
+            side.put(20, 10);
+            side.put(21, 10);
+            side.seal();
+            side.put(22, 10);
+            side.seal();
+            backup = side.checkpoint();
+            side.kill();
+        }
+        Stored put = side.newest(21);
+        backup.flip(put.file(), put.end() - 1);
+        SimulatedDirectory files = lose(put.file(), run.either(dice));
+        repairer.repair(files, backup);
+        try (Stave store = side.open(files)) {
+            IntStream.range(0, KEYS)
+                    .filter(key -> key != 21)
+                    .forEach(key -> assertEquals(side.versions[key], side.read(store, key), "key " + key));
+        }
+    }
+
+    /** A copy of the running store has the start of the log, but not the writes that follow the damage. */
+    private void logFromCopy() {
+        side.seal();
+        IntStream.range(0, 6).forEach(key -> side.put(key, 100));
+        side.delete(6);
+        run.idle(Duration.ofSeconds(2));
+        SimulatedDirectory copy = side.copy();
+        side.put(7, 100);
+        run.idle(Duration.ofSeconds(2));
+        side.kill();
+        for (int key : new int[] {2, 7}) {
+            Stored victim = side.newest(key);
+            SimulatedDirectory files = side.copy();
+            files.flip(victim.file(), dice.oneIn(3) && key == 2 ? 20 : victim.end() - 1);
+            RepairPlan plan = repairer.repair(files, copy);
+            assertEquals(key == 7, plan.hasLosses(), plan::toString);
+            try (Stave store = side.open(files)) {
+                IntStream.range(0, KEYS)
+                        .filter(other -> other != 7)
+                        .forEach(other -> assertEquals(side.versions[other], side.read(store, other), "key " + other));
+                assertEquals(key == 7, side.read(store, 7) != side.versions[7]);
+            }
+        }
+    }
+
+    /** The backup has writes that the store has given up. Without a MANIFEST, they must still not come back. */
+    private void rolledBack() {
+        side.close();
+        SimulatedDirectory backup;
+        try (SideStore fork = new SideStore(run, dice, KEYS)) {
+            fork.files = side.copy();
+            fork.open();
+            fork.putAll(dice.of(10, 300));
+            if (run.either(dice)) {
+                fork.store().merge();
+            }
+            backup = fork.checkpoint();
+        }
+        side.open();
+        side.put(0, 10);
+        side.close();
+        SimulatedDirectory files = side.copy();
+        Disks.delete(files, "MANIFEST");
+        assertEquals(List.of(), repairer.repair(files, backup).copies());
+        repairer.assertRepaired(files, side.versions);
+    }
+
+    /** An older MANIFEST lists the inputs of a merge, which are gone. Their outputs have all the records. */
+    private void staleManifest() {
+        side.put(0, 10);
+        side.put(15, 10);
+        side.seal();
+        SimulatedDirectory earlier = side.copy();
+        side.store().merge();
+        run.idle(Duration.ofSeconds(2));
+        side.kill();
+        SimulatedDirectory files = side.copy();
+        Disks.copy(earlier, files, "MANIFEST");
+        if (run.either(dice)) {
+            Disks.delete(files, "MERGED");
+        }
+        RepairPlan plan = repairer.repair(files);
+        assertTrue(plan.rebuild().reason().contains("which is missing"), plan.rebuild()::reason);
+        assertEquals(0, plan.losses().keys());
+        repairer.assertRepaired(files, side.versions);
+    }
+
+    /** A key has lost its last two records. Only the newer one counts, and a backup's older value is not taken. */
+    private void twoLosses() {
+        side.seal();
+        SimulatedDirectory backup = side.checkpoint();
+        Stored older = side.newest(5);
+        boolean deleted = run.either(dice);
+        long version = side.put(5, 10);
+        if (deleted) {
+            side.delete(5);
+        }
+        side.close();
+        Stored newer = side.records(side.files).stream()
+                .filter(record -> record.sequence() == version + (deleted ? 1 : 0))
+                .findAny()
+                .orElseThrow();
+        for (boolean withBackup : List.of(false, true)) {
+            SimulatedDirectory files = side.copy();
+            Stream.of(older, newer).forEach(record -> files.flip(record.file(), record.end() - 1));
+            RepairPlan plan = withBackup ? repairer.repair(files, backup) : repairer.repair(files);
+            assertEquals(deleted ? Set.of() : Set.of(version), plan.losses().versions());
+            repairer.assertRepaired(files, side.without(5));
+        }
+    }
+
+    /** A drop deletes blobs before their records go, so those are no loss. */
+    private void droppedBlob() {
+        side.settings = side.settings.withDropStepKeys(2);
+        side.reopen();
+        side.put(0, SideStore.BLOB_THRESHOLD + 1);
+        side.put(KEYS - 1, SideStore.BLOB_THRESHOLD + 1);
+        side.seal();
+        String kept = side.newest(KEYS - 1).blob();
+        side.drop(0, 30);
+        run.idle(Duration.ofSeconds(1));
+        side.kill();
+        assertEquals(List.of(kept), Disks.list(side.files, ".blob"));
+        assertTrue(repairer.dryRun(side.files).isEmpty());
+        Disks.delete(side.files, kept);
+        assertEquals(
+                Set.of(side.versions[KEYS - 1]),
+                repairer.dryRun(side.files).losses().versions());
+    }
+}
