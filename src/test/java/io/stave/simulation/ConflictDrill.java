@@ -1,12 +1,17 @@
 package io.stave.simulation;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Batch;
 import io.stave.Durability;
+import io.stave.Isolation;
 import io.stave.Range;
 import io.stave.Stave;
 import io.stave.Transaction;
+import io.stave.TransactionConflictException;
+import io.stave.TransactionHandle;
 import io.stave.WriteOptions;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -58,7 +63,25 @@ final class ConflictDrill {
                 new ConflictDrill(run, dice, side).transact();
                 side.check();
             }
+            run.ledger.make(Check.CONFLICT, () -> dropAbsentKey(side, dice));
         }
+    }
+
+    /** A drop conflicts with a handle that writes one of its keys, even one that was absent. */
+    private static void dropAbsentKey(SideStore side, Dice dice) {
+        side.putAll(10);
+        side.delete(5);
+        boolean covered = dice.oneIn(2);
+        try (TransactionHandle handle = side.store().begin(Isolation.SNAPSHOT)) {
+            handle.put(side.keys.key(5), new byte[1]);
+            side.drop(covered ? 4 : 6, 8);
+            if (covered) {
+                assertThrows(TransactionConflictException.class, handle::commit);
+            } else {
+                handle.commit();
+            }
+        }
+        assertEquals(!covered, side.store().contains(side.keys.key(5)));
     }
 
     private void transact() {

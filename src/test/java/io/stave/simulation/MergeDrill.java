@@ -272,6 +272,7 @@ final class MergeDrill implements StoreListener {
             assertEquals(ranks.stream().sorted().toList(), ranks, "the order of " + input);
         }
         assertTrue(written.stream().allMatch(record -> record.end() <= SideStore.SEGMENT_LENGTH), "too long");
+        assertTrue(written.stream().noneMatch(record -> record.record().continues()), "a part of a batch");
         long bytes =
                 written.stream().mapToLong(record -> record.record().length()).sum();
         assertTrue(outputs <= 1 + bytes / (SideStore.SEGMENT_LENGTH - 500), "too many outputs");

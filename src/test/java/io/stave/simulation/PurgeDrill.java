@@ -50,7 +50,10 @@ final class PurgeDrill {
                             drill::truncate,
                             drill::nest,
                             drill::forecast,
-                            drill::failing));
+                            drill::failing,
+                            drill::dropRewritten,
+                            drill::giveUpDeletes,
+                            drill::dropBehindSnapshots));
             side.check();
             side.reopen();
             side.check();
@@ -218,5 +221,71 @@ final class PurgeDrill {
         run.idle(Duration.ofSeconds(70));
         assertEquals(List.of(), side.store().health().problems());
         assertEquals(0, stats().unfinishedDrops());
+    }
+
+    /**
+     * The first drop writes no tombstones for keys that were put again. The second removes those puts, so it has to
+     * write them (I18).
+     */
+    private void dropRewritten() {
+        side.options = side.options.segmentLength(16 << 10);
+        side.open();
+        side.putBatch(0, 100, 20);
+        side.seal();
+        try (Snapshot unused = side.store().snapshot()) {
+            side.drop(0, 40);
+            side.seal();
+            side.putBatch(0, 40, 20);
+            side.seal();
+        }
+        long rewritten = side.store().stats().segments().stream()
+                .filter(segment -> segment.minVersion() == side.versions[0])
+                .findAny()
+                .orElseThrow()
+                .id();
+        run.idle(Duration.ofSeconds(10));
+        assertEquals(0, stats().unfinishedDrops());
+        side.drop(0, 40);
+        run.idle(Duration.ofSeconds(1));
+        side.store().merge(List.of(rewritten));
+        run.idle(Duration.ofSeconds(10));
+        assertEquals(0, stats().unfinishedDrops());
+        run.ledger.make(Check.SURVIVORS, () -> side.assertHolds(side.copy(), side.versions));
+    }
+
+    /** If its tombstones do not fit, a follower is told that it has missed them, also after a crash (I14). */
+    private void giveUpDeletes() {
+        SmallVolume volume = new SmallVolume(run, side);
+        side.options = side.options.keepChanges(Duration.ofDays(1)).snapshotBytes(64 << 10);
+        side.settings = side.settings.withDropStepKeys(512);
+        side.open();
+        side.putBatch(0, SmallVolume.FIRST_FILLER, 100);
+        side.seal();
+        long start = side.versions[SmallVolume.FIRST_FILLER - 1];
+        try (Snapshot unused = side.store().snapshot()) {
+            side.drop(0, SmallVolume.FIRST_FILLER);
+            volume.fill();
+        }
+        run.idle(Duration.ofSeconds(10));
+        assertTrue(side.store().changes(new byte[0]).since() > start, "the feed claims to have the deletes");
+        side.store().sync();
+        side.kill();
+        assertTrue(side.open().changes(new byte[0]).since() > start, "a crash hides the loss");
+    }
+
+    /** Drops that overlap and begin together wait for each snapshot that sees one of their keys, and for no other. */
+    private void dropBehindSnapshots() {
+        Stave store = side.open();
+        side.putBatch(0, 60, 20);
+        side.seal();
+        side.drop(0, 30);
+        try (Snapshot between = store.snapshot()) {
+            long[] seen = side.versions.clone();
+            side.drop(10, 60);
+            run.idle(Duration.ofSeconds(20));
+            store.merge();
+            side.assertHolds(between, seen);
+            assertEquals(1, stats().unfinishedDrops());
+        }
     }
 }

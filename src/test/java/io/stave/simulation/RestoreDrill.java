@@ -50,7 +50,9 @@ final class RestoreDrill {
             side.putAll(300);
             IntStream.range(0, 4).forEach(key -> side.put(key % 3, SideStore.BLOB_THRESHOLD + 1));
             run.ledger.make(
-                    Check.GENERATION, run.inTurn(dice, drill::replaceAllMeanwhile, drill::interrupt, drill::loseFile));
+                    Check.GENERATION,
+                    run.inTurn(
+                            dice, drill::replaceAllMeanwhile, drill::interrupt, drill::loseFile, drill::refuseStore));
         }
     }
 
@@ -197,5 +199,17 @@ final class RestoreDrill {
                     () -> SimulatedRestore.run(run.host.access(damaged), run.host.access(restored)));
             assertEquals(List.of(), Disks.list(restored, ""));
         }
+    }
+
+    /** An operator names the directory of a store as the destination. It stays as it was, and unlocked. */
+    private void refuseStore() {
+        SimulatedDirectory checkpoint = side.checkpoint();
+        side.putAll(10);
+        side.close();
+        ProcessDirectory process = run.host.access(side.files);
+        assertThrows(IllegalArgumentException.class, () -> SimulatedRestore.run(run.host.access(checkpoint), process));
+        assertEquals(List.of(), process.held());
+        side.open();
+        side.check();
     }
 }
