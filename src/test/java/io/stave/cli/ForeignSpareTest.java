@@ -1,13 +1,17 @@
 package io.stave.cli;
 
 import static io.stave.cli.SampleStore.assertContains;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.stave.Batch;
 import io.stave.Stave;
+import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.support.QuietLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -49,6 +53,8 @@ class ForeignSpareTest {
         Path damaged = ours.damage(".seg", "OURS");
         if (loss.equals("file")) {
             Files.delete(damaged);
+        } else if (loss.equals("records")) {
+            Files.write(damaged, Arrays.copyOf(Files.readAllBytes(damaged), SegmentHeader.LENGTH));
         }
         ours.copyIn(source.fileWith(".seg", "garbage"));
         return ours.run(0, "repair");
@@ -71,6 +77,22 @@ class ForeignSpareTest {
         String report = repairWith(beforeMerge, olderRelease, loss);
 
         assertEquals(unconfirmed, report.contains("unconfirmed"), report);
+        ours.assertIntact();
+    }
+
+    @Test
+    void writeInATornTailConfirmsNothing() throws IOException {
+        try (Stave store = ours.open()) {
+            store.apply(new Batch()
+                    .put(SampleStore.bytes("other"), SampleStore.bytes("TORN"))
+                    .put(SampleStore.bytes("mine"), SampleStore.bytes("LATE")));
+            ours = ours.copy("crashed");
+        }
+        Path log = ours.damage(".seg", "TORN");
+        String content = Files.readString(log, ISO_8859_1);
+        Files.writeString(log, content.substring(0, content.indexOf("LATE") + 4), ISO_8859_1); // before any sync marker
+
+        assertContains("unconfirmed", repairWith(beforeMerge, true, "records"));
         ours.assertIntact();
     }
 

@@ -299,11 +299,7 @@ final class RepairCase {
                 Set<Stored> cut = cutOff(segment);
                 Predicate<Stored> isCut = record -> cut.contains(record) && !supplied.contains(record.sequence());
                 ExpectedRepair shorter = expected(isCut.or(this::isGone));
-                // A value from another file is not reported as doubtful if a record of the torn tail supersedes it.
-                List<Integer> wrong = differences(found, shorter).stream()
-                        .filter(key ->
-                                !(offered.contains(found[key]) && cut.stream().anyMatch(one -> one.appliesTo(key))))
-                        .toList();
+                List<Integer> wrong = differences(found, shorter);
                 if (wrong.isEmpty()) {
                     return;
                 }

@@ -10,6 +10,7 @@ import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.segments.Drops;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -142,6 +143,16 @@ public record RepairPlan(
         return damages.stream()
                 .flatMap(damage -> damage.records() == null ? Stream.empty() : damage.records().stream())
                 .toList();
+    }
+
+    /** Where the next open cuts the unsealed segments that the repair leaves alone, by file name. */
+    Map<String, Long> logEnds(StoreDirectory directory) throws IOException {
+        List<ListedSegment> log = new ArrayList<>(manifest.segments());
+        log.removeIf(ListedSegment::isSealed);
+        ownDamages().forEach(damage -> log.remove(damage.segment()));
+        return LogParts.of(directory, manifest.sequenceCeiling(), log).stream()
+                .collect(Collectors.toMap(
+                        part -> SegmentNames.segment(part.segment().id()), LogPart::end));
     }
 
     /** Visits the records that the repair keeps. {@code visitors} returns the visitor for a file name. */
