@@ -209,10 +209,17 @@ final class AdmissionDrill {
         int reserve = Disks.read(side.files, "RESERVE").length;
         run.log("another program fills the disk");
         side.files.capacity(side.files.used());
-        if (dice.oneIn(3)) {
+        int next = run.inTurn(3, dice);
+        if (next == 0) {
             side.reopen();
-        } else if (dice.oneIn(2)) {
-            side.delete(SmallVolume.FIRST_FILLER);
+        } else if (next == 1) {
+            side.apply(
+                    volume.fillers()
+                            .filter(key -> key % 4 != 0)
+                            .limit(60)
+                            .boxed()
+                            .toList(),
+                    Map.of());
         }
         assertNotNull(SmallVolume.refusal(() -> IntStream.range(0, 10).forEach(key -> side.put(key, 3_000))));
         volume.fillers().filter(key -> key % 4 != 0).forEach(side::delete);

@@ -10,11 +10,13 @@ import io.stave.CorruptionException;
 import io.stave.Stave;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.repair.Generation;
 import io.stave.engine.repair.RepairPlan;
 import io.stave.engine.repair.SimulatedRepair;
+import io.stave.engine.segments.MergedFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -44,10 +46,17 @@ record Repairer(Simulation run, SideStore side) {
                 assertTrue(
                         !segment.isSealed() || files.has(HintFile.name(segment.id())), () -> segment + " has no hint");
             }
+            if (plan.changesSegments()) { // or a later rebuild would miss the segments that this repair has replaced
+                assertEquals(ids(Disks.manifest(files)), ids(MergedFile.read(files)), "the segments in MERGED");
+            }
             return plan;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    private static List<Long> ids(Manifest manifest) {
+        return manifest.segments().stream().map(ListedSegment::id).toList();
     }
 
     RepairPlan dryRun(SimulatedDirectory files) {

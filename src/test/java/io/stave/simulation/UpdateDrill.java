@@ -11,6 +11,7 @@ import io.stave.CheckpointOptions;
 import io.stave.CheckpointReport;
 import io.stave.CorruptionException;
 import io.stave.ReadOnlyStave;
+import io.stave.Snapshot;
 import io.stave.StoreIOException;
 import io.stave.WriteOptions;
 import io.stave.engine.StoreInternals;
@@ -71,7 +72,8 @@ final class UpdateDrill {
                             drill::loseManifest,
                             drill::queue,
                             drill::expiredBlob,
-                            drill::preserveTwice));
+                            drill::preserveTwice,
+                            drill::knowDamage));
         }
     }
 
@@ -264,5 +266,27 @@ final class UpdateDrill {
                 target.afterCrash(CrashState.syncedOnly()).subdirectories();
         assertEquals(2, preserved.size());
         IntStream.range(0, 2).forEach(i -> side.assertHolds(preserved.get(i), states.get(i)));
+    }
+
+    /** Known damage fails an update, which has something to lose, but not a first checkpoint that verifies nothing. */
+    private void knowDamage() {
+        boolean dropped = run.either(dice);
+        side.put(1, 400);
+        side.seal();
+        Stored victim = side.newest(1);
+        side.files.flip(victim.file(), victim.end() - 1);
+        assertThrows(CorruptionException.class, () -> side.read(side.store(), 1));
+        try (Snapshot unused = side.store().snapshot()) {
+            if (dropped) {
+                side.drop(1, 2);
+            }
+            String message =
+                    assertThrows(CorruptionException.class, () -> update(QUICK)).getMessage();
+            assertEquals(dropped, message.contains("A dropped key counts"), message);
+            side.assertHolds(target, saved);
+            target = new SimulatedDirectory();
+            update(QUICK);
+        }
+        assertTrue(target.has(victim.file()));
     }
 }
