@@ -235,9 +235,10 @@ public record RepairPlan(
                 .filter(damage -> !damage.isDependent() && (unsealed || !damage.isCollateral()))
                 .toList();
         Stream<Damage> dependents = damages.stream().filter(damage -> damage.isDependent() && !confirmed.isEmpty());
+        List<Damage> all = Stream.concat(confirmed.stream(), dependents).toList();
         return new RepairPlan(
                 manifest,
-                Stream.concat(confirmed.stream(), dependents).toList(),
+                all,
                 hints.stream()
                         .filter(segment -> later.segment(segment.id()).isPresent())
                         .toList(),
@@ -246,7 +247,7 @@ public record RepairPlan(
                 null,
                 confirmed.isEmpty() ? List.of() : unconfirmed,
                 losses,
-                confirmed.stream()
+                all.stream()
                         .map(Damage::file)
                         .filter(mayHaveHeldDrops::contains)
                         .toList(),
