@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -262,5 +263,24 @@ class WrongBackupTest {
             preserved.expected.putAll(backup.expected);
             preserved.assertIntact();
         }
+    }
+
+    @Test
+    void rebuildTakesNoRecordOfAForkWhoseKeysAndLengthsMatch() throws IOException {
+        SampleStore theirs = fork("theirs", "copy");
+        Path backup = directory.resolve("backup");
+        write(theirs, "THEM".repeat(200));
+        try (Stave store = theirs.open()) {
+            store.checkpoint(backup);
+        }
+        SampleStore ours = fork("ours", "copy");
+        write(ours, "OURS".repeat(200));
+        Files.write(ours.fileWith(".seg", "OURS"), new byte[0]);
+        Files.delete(ours.path.resolve("MANIFEST"));
+
+        assertContains("lost in total 4 keys", ours.run(0, "repair", "--from", backup.toString()));
+
+        IntStream.range(0, 4).forEach(i -> ours.expected.remove("key" + i));
+        ours.assertIntact();
     }
 }

@@ -108,12 +108,13 @@ final class MendDrill {
 
     private void copyBlob() {
         String blob = side.newest(BLOB_KEY).blob();
-        SimulatedDirectory files = copy(true);
+        boolean hasManifest = dice.oneIn(2);
+        SimulatedDirectory files = copy(hasManifest);
         SimulatedDirectory damaged = Disks.copy(backup);
-        files.flip(blob, FileHeader.LENGTH + 5);
+        files.flip(blob, dice.of(5, FileHeader.LENGTH + 5));
         damaged.flip(blob, FileHeader.LENGTH + 9);
         RepairPlan plan = repairer.repair(files, diverged, damaged, backup);
-        assertFalse(plan.hasLosses() || plan.mayLoseRecords(), plan::toString);
+        assertFalse(plan.hasLosses() || (hasManifest && plan.mayLoseRecords()), plan::toString);
         assertTrue(files.subdirectory("quarantine").has(blob));
         repairer.assertRepaired(files, side.versions);
     }

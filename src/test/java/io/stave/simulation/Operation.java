@@ -134,7 +134,7 @@ enum Operation {
     SCRUB_DRILL(2, ScrubDrill::run),
     COMPRESSION_DRILL(2, CompressionDrill::run),
     ERROR_DRILL(3, ErrorDrill::run),
-    SUPPLY_DRILL(2, SupplyDrill::run);
+    SUPPLY_DRILL(3, SupplyDrill::run);
 
     /** Each of these is a run of its own. They are listed in rounds, as often as their weight says. */
     static final List<Operation> DRILLS = IntStream.range(0, REPAIR_DRILL.weight)

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Snapshot;
 import io.stave.Stave;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.repair.RepairPlan;
 import io.stave.simulation.DamagedFiles.Stored;
@@ -45,7 +46,10 @@ final class SupplyDrill {
                             drill::rolledBack,
                             drill::staleManifest,
                             drill::twoLosses,
-                            drill::droppedBlob));
+                            drill::droppedBlob,
+                            drill::lostTombstones,
+                            drill::forkOfDestroyedSegment,
+                            drill::forkOfMergedRecords));
         }
     }
 
@@ -187,5 +191,83 @@ final class SupplyDrill {
         assertEquals(
                 Set.of(side.versions[KEYS - 1]),
                 repairer.dryRun(side.files).losses().versions());
+    }
+
+    /** No hint names them, so their drop has to begin again, although its end is in the log (I18). */
+    private void lostTombstones() {
+        side.options = side.options.keepChanges(Duration.ofDays(1));
+        side.settings = side.settings.withDropStepKeys(2);
+        side.reopen();
+        side.drop(0, 1); // the first one starts a segment
+        IntStream.range(0, 8).forEach(i -> side.put(KEYS - 1, 440)); // so that the segment ends among the tombstones
+        side.drop(0, KEYS - 1);
+        run.idle(Duration.ofSeconds(5));
+        side.kill();
+        Stored victim = dice.among(side.records(side.files).stream()
+                .filter(record -> record.kind() == RecordKind.TOMBSTONE && Disks.isSealed(side.files, record.file()))
+                .toList());
+        SimulatedDirectory files = side.copy();
+        files.flip(victim.file(), victim.end() - 1);
+        Disks.delete(files, DamagedFiles.hint(victim.file()), run.either(dice) ? "MANIFEST" : "none");
+        repairer.repair(files);
+        repairer.assertRepaired(files, side.versions);
+    }
+
+    /** Nothing is left of a segment, and a fork has one of the same name. None of its values may appear. */
+    private void forkOfDestroyedSegment() {
+        side.close();
+        SimulatedDirectory backup;
+        try (SideStore fork = new SideStore(run, dice, KEYS)) {
+            fork.files = side.copy();
+            fork.open();
+            fork.putAll(300);
+            backup = fork.checkpoint();
+        }
+        long[] before = side.versions.clone();
+        side.open();
+        side.putAll(300);
+        side.close();
+        String name = side.newest(dice.of(0, 15, KEYS - 1)).file();
+        SimulatedDirectory files = side.copy();
+        files.damage(name, new byte[dice.of(0, Disks.read(files, name).length)]);
+        Disks.delete(files, "MANIFEST", run.either(dice) ? DamagedFiles.hint(name) : "none");
+        RepairPlan plan = repairer.repair(files, backup);
+        // The newest one looks like a segment whose creation a crash has interrupted.
+        assertTrue(plan.hasLosses() || name.equals(side.newest(KEYS - 1).file()), plan::toString);
+        try (Stave store = side.open(files)) {
+            for (int key = 0; key < KEYS; key++) {
+                long version = side.read(store, key);
+                boolean lost = side.newest(key).file().equals(name);
+                assertTrue(lost ? version == 0 || version == before[key] : version == side.versions[key], "key " + key);
+            }
+        }
+    }
+
+    /** A merge has moved the store's records, and a fork has used their versions for the same keys. */
+    private void forkOfMergedRecords() {
+        long shared = side.versions[5];
+        side.close();
+        SimulatedDirectory backup;
+        try (SideStore fork = new SideStore(run, dice, KEYS)) {
+            fork.files = side.copy();
+            fork.open();
+            fork.putAll(300);
+            fork.put(0, 10);
+            backup = fork.checkpoint();
+        }
+        side.open();
+        side.putAll(300);
+        side.put(0, 10);
+        side.store().merge();
+        side.close();
+        Stored victim = side.newest(5);
+        SimulatedDirectory files = side.copy();
+        IntStream.range(victim.record().offset(), victim.end()).forEach(offset -> files.flip(victim.file(), offset));
+        Disks.delete(files, "MANIFEST", run.either(dice) ? DamagedFiles.hint(victim.file()) : "none");
+        RepairPlan plan = repairer.repair(files, backup);
+        assertTrue(plan.hasLosses());
+        long[] expected = side.without(5);
+        expected[5] = plan.unconfirmed().isEmpty() ? 0 : shared;
+        repairer.assertRepaired(files, expected);
     }
 }

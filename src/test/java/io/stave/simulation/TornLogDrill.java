@@ -21,6 +21,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * Damages a log of several unsealed segments. An open, a reader, a backup and a repair must all end it at the damaged
@@ -56,6 +57,7 @@ final class TornLogDrill {
             for (int i = 0; i < CASES; i++) {
                 run.ledger.make(Check.EXACT_RECOVERY, new TornLogDrill(run, dice, side)::damage);
             }
+            run.ledger.make(Check.EXACT_REPAIR, new TornLogDrill(run, dice, side)::loseSegment);
         }
     }
 
@@ -99,6 +101,28 @@ final class TornLogDrill {
             index--;
         }
         checkCut(log, records.subList(index, records.size()));
+    }
+
+    /** A repair keeps the segments behind a missing one only if they show that it had been fsynced. */
+    private void loseSegment() {
+        DamagedFiles log = new DamagedFiles(run, dice, side, side.files);
+        List<Stored> records = log.all()
+                .filter(record -> !log.listed(record.file()).isSealed())
+                .toList();
+        String name = dice.among(records).file();
+        boolean synced = records.stream()
+                .filter(record -> record.file().compareTo(name) > 0)
+                .anyMatch(later -> later.kind() == RecordKind.SYNC_MARKER
+                        || log.listed(later.file()).length() > 0);
+        Predicate<Stored> isGone = record -> records.contains(record)
+                && (synced ? record.file().equals(name) : record.file().compareTo(name) >= 0);
+        long[] expected = new ExpectedRepair(log, KEYS, isGone, Set.of()).versions;
+        run.log("delete " + name);
+        Disks.delete(log.files, name);
+        assertThrows(CorruptionException.class, () -> side.open(log.files).close());
+        Repairer repairer = new Repairer(run, side);
+        assertTrue(repairer.repair(log.files).hasLosses(), "the loss is not reported");
+        repairer.assertRepaired(log.files, expected);
     }
 
     private static boolean vouchesFor(Stored marker, Stored record, DamagedFiles log) {

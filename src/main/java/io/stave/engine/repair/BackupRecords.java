@@ -13,6 +13,7 @@ import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.segments.Drops;
+import io.stave.engine.segments.MergedFile;
 import io.stave.engine.segments.SegmentHint;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -49,6 +50,10 @@ final class BackupRecords {
     private final StoreDirectory store;
     private final RepairPlan plan;
     private final LostPuts lost;
+
+    /** The history in {@link MergedFile}, if the MANIFEST is lost. */
+    private final History untilLastMerge;
+
     private final NavigableSet<Long> wanted = new TreeSet<>();
     private final SequenceSet found = new SequenceSet();
     private final List<Gap> gaps = new ArrayList<>();
@@ -66,10 +71,15 @@ final class BackupRecords {
     /** Whether the generation that is being searched must not fill gaps. */
     private boolean onlyWanted;
 
+    /** Its {@link Generation#firstForkedSequence}. */
+    private long forkedAt;
+
     private BackupRecords(StoreDirectory store, RepairPlan plan) {
         this.store = store;
         this.plan = plan;
         this.lost = new LostPuts(store, plan);
+        Manifest merged = plan.rebuild() == null ? null : MergedFile.read(store);
+        this.untilLastMerge = merged == null ? History.NONE : merged.history();
     }
 
     /** Returns the plan with an entry for each segment that supplies records, or null if none does. */
@@ -137,7 +147,8 @@ final class BackupRecords {
         Manifest manifest = generation.manifest();
         boolean own = Generation.isOf(plan.manifest(), manifest);
         boolean whole = manifest != null;
-        onlyWanted = generation.mayHaveOtherWrites(store, plan);
+        forkedAt = generation.firstForkedSequence(store, plan);
+        onlyWanted = generation.isLater() || forkedAt > 0;
         for (ListedSegment segment : generation.segments(manifest)) {
             String identity =
                     segment.storeId() + " " + segment.id() + " " + segment.digest() + " " + own + " " + onlyWanted;
@@ -211,8 +222,9 @@ final class BackupRecords {
                 return false;
             }
             LostPuts.Match match = certain ? LostPuts.Match.SAME : lost.compare(record);
-            // An unrelated store may well have the same keys in the same order.
-            if (match == LostPuts.Match.OTHER || (match == LostPuts.Match.POSSIBLE && !related)) {
+            // An unrelated store or a fork may well have the same keys in the same order.
+            if (match == LostPuts.Match.OTHER
+                    || (match == LostPuts.Match.POSSIBLE && (!related || mayBeForked(manifest, sequence)))) {
                 return false;
             }
             certain = match == LostPuts.Match.SAME;
@@ -246,14 +258,28 @@ final class BackupRecords {
     private boolean isOwn(@Nullable Manifest backup, long sequence) {
         return backup != null
                 && (plan.manifest().history().sharesWith(backup.history(), sequence)
-                        || (Generation.isOf(plan.manifest(), backup) && !hasDiverged(backup, sequence)));
+                        || (Generation.isOf(plan.manifest(), backup)
+                                && !hasDiverged(backup, sequence)
+                                && !mayBeForked(backup, sequence)));
     }
 
     private boolean hasDiverged(Manifest backup, long sequence) {
-        History own = plan.manifest().history();
-        return own.isCompleteFrom(sequence)
-                && backup.history().isCompleteFrom(sequence)
-                && own.divergesFrom(backup.history(), sequence);
+        return diverge(plan.manifest().history(), backup.history(), sequence);
+    }
+
+    private static boolean diverge(History own, History other, long sequence) {
+        return own.isCompleteFrom(sequence) && other.isCompleteFrom(sequence) && own.divergesFrom(other, sequence);
+    }
+
+    /** Whether the other files of a store without a MANIFEST show that the backup's record may be that of a fork. */
+    private boolean mayBeForked(@Nullable Manifest backup, long sequence) {
+        if (backup == null) {
+            return false;
+        }
+        History other = backup.history();
+        // The fork may have begun anywhere in the epoch in which it first shows.
+        return (forkedAt > 0 && (sequence >= forkedAt || other.idAt(sequence) == other.idAt(forkedAt)))
+                || (sequence <= untilLastMerge.last() && diverge(untilLastMerge, other, sequence));
     }
 
     private RepairPlan result() throws IOException {

@@ -44,14 +44,19 @@ public record Generation(String name, StoreDirectory files, boolean isLater) {
                 .toList();
     }
 
-    /**
-     * Whether it may have writes that the store never had. A store without a MANIFEST has no history, but the nonces of
-     * its log show if another fork has used the same sequences (I21).
-     */
+    /** Whether it may have writes that the store never had. */
     boolean mayHaveOtherWrites(StoreDirectory store, RepairPlan plan) throws IOException {
+        return isLater || firstForkedSequence(store, plan) > 0;
+    }
+
+    /**
+     * Returns the first sequence that it is known to use for another write than the store, or 0. This is for a store
+     * without a MANIFEST, which has no history, but whose log has nonces (I21).
+     */
+    long firstForkedSequence(StoreDirectory store, RepairPlan plan) throws IOException {
         Manifest manifest = plan.rebuild() == null ? null : manifest();
-        if (isLater || manifest == null) {
-            return isLater;
+        if (manifest == null) {
+            return 0;
         }
         for (FoundSegment own : SegmentDiscovery.of(store).segments().values()) {
             long first = plan.manifest()
@@ -62,10 +67,10 @@ public record Generation(String name, StoreDirectory files, boolean isLater) {
                     && first > 0
                     && first <= manifest.lastSealedSequence()
                     && own.provenance(manifest).isForeign(first)) {
-                return true;
+                return first;
             }
         }
-        return false;
+        return 0;
     }
 
     /** Whether it has a common ancestor with a store, and so can hold any of its records. */
