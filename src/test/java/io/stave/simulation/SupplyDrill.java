@@ -1,6 +1,7 @@
 package io.stave.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Snapshot;
@@ -10,6 +11,7 @@ import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.repair.RepairPlan;
 import io.stave.simulation.DamagedFiles.Stored;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -49,7 +51,8 @@ final class SupplyDrill {
                             drill::droppedBlob,
                             drill::lostTombstones,
                             drill::forkOfDestroyedSegment,
-                            drill::forkOfMergedRecords));
+                            drill::forkOfMergedRecords,
+                            drill::truncatedOutput));
         }
     }
 
@@ -269,5 +272,21 @@ final class SupplyDrill {
         long[] expected = side.without(5);
         expected[5] = plan.unconfirmed().isEmpty() ? 0 : shared;
         repairer.assertRepaired(files, expected);
+    }
+
+    /** It ends between two records, and only the backup knows its length. */
+    private void truncatedOutput() {
+        side.put(0, 10);
+        side.store().merge();
+        SimulatedDirectory backup = side.checkpoint();
+        side.close();
+        Stored victim = side.newest(5);
+        SimulatedDirectory files = side.copy();
+        files.damage(
+                victim.file(),
+                Arrays.copyOf(Disks.read(files, victim.file()), victim.record().offset()));
+        Disks.delete(files, "MANIFEST", "MERGED", DamagedFiles.hint(victim.file()));
+        assertFalse(repairer.repair(files, backup).hasLosses());
+        repairer.assertRepaired(files, side.versions);
     }
 }

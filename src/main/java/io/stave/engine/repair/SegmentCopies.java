@@ -174,7 +174,7 @@ final class SegmentCopies {
 
     /**
      * For a store without a MANIFEST, returns the segments of its newest backup that it lacks, although no merge can
-     * have replaced them, and those of which it can read no record. They are not verified yet.
+     * have replaced them, and those of which it can read no record or lacks the end. They are not verified yet.
      */
     static List<Copy> ofAbsent(StoreDirectory store, RepairPlan plan, Iterable<Generation> generations)
             throws IOException {
@@ -184,11 +184,13 @@ final class SegmentCopies {
                     && !generation.mayHaveOtherWrites(store, plan)
                     && Generation.isOf(plan.manifest(), manifest)
                     && !hasDiverged(store, generation, manifest)) {
-                Manifest merged = SegmentDiscovery.of(store).withNewestList().merged();
+                SegmentDiscovery files = SegmentDiscovery.of(store).withNewestList();
                 List<Copy> copies = new ArrayList<>();
                 for (ListedSegment listed : manifest.segments()) {
                     String name = SegmentNames.segment(listed.id());
-                    if (store.exists(name) ? isUnreadable(name, plan) : isNeeded(listed, plan, merged)) {
+                    if (store.exists(name)
+                            ? isUnreadable(name, plan) || isCutShort(listed, files, plan)
+                            : isNeeded(listed, plan, files.merged())) {
                         Copy.Content content = () -> generation.files().open(name);
                         copies.add(new Copy(
                                 name,
@@ -218,6 +220,18 @@ final class SegmentCopies {
 
     private static boolean isUnreadable(String name, RepairPlan plan) {
         return plan.rebuild() != null && plan.rebuild().unreadable().contains(name);
+    }
+
+    /** Nothing else shows that a merge's output was cut between two records, if its hint is gone too. */
+    private static boolean isCutShort(ListedSegment saved, SegmentDiscovery files, RepairPlan plan) {
+        FoundSegment found = files.segments().get(saved.id());
+        return found != null
+                && found.isOutput()
+                && plan.damages().stream().noneMatch(damage -> damage.segment().id() == saved.id())
+                && plan.manifest()
+                        .segment(saved.id())
+                        .filter(own -> own.length() < saved.length())
+                        .isPresent();
     }
 
     private static boolean isNeeded(ListedSegment absent, RepairPlan plan, @Nullable Manifest merged) {
