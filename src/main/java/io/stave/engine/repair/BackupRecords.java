@@ -3,7 +3,6 @@ package io.stave.engine.repair;
 import io.stave.CorruptionException;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintReader;
-import io.stave.engine.format.manifest.History;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.segment.Drop;
@@ -13,7 +12,6 @@ import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.segments.Drops;
-import io.stave.engine.segments.MergedFile;
 import io.stave.engine.segments.SegmentHint;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -30,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Replaces lost records with those of backups, in whichever segments they are stored there. Read-only.
  *
- * <p>A sequence identifies a record only where both {@linkplain History histories} name the same epoch for it (I21).
+ * <p>A sequence identifies a record only where both {@linkplain BackupHistory histories} name the same epoch for it.
  * Where one of them does not know, the record must match what is left of the lost one, or it is reported as doubtful.
  *
  * <ul>
@@ -51,9 +49,6 @@ final class BackupRecords {
     private final RepairPlan plan;
     private final LostPuts lost;
 
-    /** The history in {@link MergedFile}, if the MANIFEST is lost. */
-    private final History untilLastMerge;
-
     private final NavigableSet<Long> wanted = new TreeSet<>();
     private final SequenceSet found = new SequenceSet();
     private final List<Gap> gaps = new ArrayList<>();
@@ -71,15 +66,10 @@ final class BackupRecords {
     /** Whether the generation that is being searched must not fill gaps. */
     private boolean onlyWanted;
 
-    /** Its {@link Generation#firstForkedSequence}. */
-    private long forkedAt;
-
     private BackupRecords(StoreDirectory store, RepairPlan plan) {
         this.store = store;
         this.plan = plan;
         this.lost = new LostPuts(store, plan);
-        Manifest merged = plan.rebuild() == null ? null : MergedFile.read(store);
-        this.untilLastMerge = merged == null ? History.NONE : merged.history();
     }
 
     /** Returns the plan with an entry for each segment that supplies records, or null if none does. */
@@ -145,15 +135,15 @@ final class BackupRecords {
 
     private void search(Generation generation) throws IOException {
         Manifest manifest = generation.manifest();
-        boolean own = Generation.isOf(plan.manifest(), manifest);
+        BackupHistory history = new BackupHistory(store, plan, manifest);
+        boolean own = history.isOfStore();
         boolean whole = manifest != null;
-        forkedAt = generation.firstForkedSequence(store, plan);
-        onlyWanted = generation.isLater() || forkedAt > 0;
+        onlyWanted = generation.isLater() || history.isForkOfLog();
         for (ListedSegment segment : generation.segments(manifest)) {
             String identity =
                     segment.storeId() + " " + segment.id() + " " + segment.digest() + " " + own + " " + onlyWanted;
             if (!searched.contains(identity) && mayHaveLostRecords(generation, segment)) {
-                boolean intact = take(generation, manifest, segment);
+                boolean intact = take(generation, history, segment);
                 whole &= intact;
                 if (intact && segment.isSealed()) {
                     searched.add(identity);
@@ -161,7 +151,7 @@ final class BackupRecords {
             }
         }
         // An older backup has nothing more for a gap, except for garbage.
-        if (whole && own && !onlyWanted && manifest != null && !hasDiverged(manifest, manifest.lastSealedSequence())) {
+        if (whole && own && !onlyWanted && !history.isFork()) {
             gaps.clear();
         }
     }
@@ -185,15 +175,15 @@ final class BackupRecords {
     }
 
     /** Returns whether the segment is intact. */
-    private boolean take(Generation generation, @Nullable Manifest manifest, ListedSegment segment) throws IOException {
+    private boolean take(Generation generation, BackupHistory history, ListedSegment segment) throws IOException {
         String name = SegmentNames.segment(segment.id());
         long end = segment.isSealed() ? segment.length() : Salvage.WHOLE_FILE;
         Salvage salvage = new Salvage(generation.files(), plan.manifest().sequenceCeiling(), segment, end);
-        boolean related = plan.manifest().knows(segment.storeId()) || Generation.isOf(plan.manifest(), manifest);
+        boolean related = plan.manifest().knows(segment.storeId()) || history.isOfStore();
         SequenceSet skipped = new SequenceSet();
         try {
             salvage.walk(record -> {
-                if ((onlyWanted && !wanted.contains(record.sequence())) || !accepts(record, manifest, related, name)) {
+                if ((onlyWanted && !wanted.contains(record.sequence())) || !accepts(record, history, related, name)) {
                     skipped.add(record.sequence());
                 }
             });
@@ -201,7 +191,7 @@ final class BackupRecords {
             return false;
         }
         for (Drop drop : salvage.drops()) {
-            if (!onlyWanted && gapAt(drop.sequence()) != null && isOwn(manifest, drop.sequence())) {
+            if (!onlyWanted && gapAt(drop.sequence()) != null && history.isOwn(drop.sequence())) {
                 // Without a home, it gets a new one. The store's segment of this id may lack its record.
                 drops.put(drop.sequence(), new Drop(drop.range(), drop.silent(), drop.sequence(), NO_HOME, 0));
             }
@@ -213,18 +203,18 @@ final class BackupRecords {
         return salvage.lost().isEmpty();
     }
 
-    private boolean accepts(RecordCursor record, @Nullable Manifest manifest, boolean related, String file)
+    private boolean accepts(RecordCursor record, BackupHistory history, boolean related, String file)
             throws IOException {
         long sequence = record.sequence();
-        boolean certain = manifest != null && plan.manifest().history().sharesWith(manifest.history(), sequence);
+        boolean certain = history.isShared(sequence);
         if (wanted.contains(sequence)) {
-            if (!record.isPut() || !lost.hasKeyOf(record) || (manifest != null && hasDiverged(manifest, sequence))) {
+            if (!record.isPut() || !lost.hasKeyOf(record) || history.hasDiverged(sequence)) {
                 return false;
             }
             LostPuts.Match match = certain ? LostPuts.Match.SAME : lost.compare(record);
             // An unrelated store or a fork may well have the same keys in the same order.
             if (match == LostPuts.Match.OTHER
-                    || (match == LostPuts.Match.POSSIBLE && (!related || mayBeForked(manifest, sequence)))) {
+                    || (match == LostPuts.Match.POSSIBLE && (!related || history.mayBeForked(sequence)))) {
                 return false;
             }
             certain = match == LostPuts.Match.SAME;
@@ -232,7 +222,7 @@ final class BackupRecords {
             found.add(sequence);
         } else {
             Gap gap = gapAt(sequence);
-            if (gap == null || present.contains(sequence) || !isOwn(manifest, sequence)) {
+            if (gap == null || present.contains(sequence) || !history.isOwn(sequence)) {
                 return false;
             }
             certain &= gap.exact;
@@ -253,33 +243,6 @@ final class BackupRecords {
             }
         }
         return best;
-    }
-
-    private boolean isOwn(@Nullable Manifest backup, long sequence) {
-        return backup != null
-                && (plan.manifest().history().sharesWith(backup.history(), sequence)
-                        || (Generation.isOf(plan.manifest(), backup)
-                                && !hasDiverged(backup, sequence)
-                                && !mayBeForked(backup, sequence)));
-    }
-
-    private boolean hasDiverged(Manifest backup, long sequence) {
-        return diverge(plan.manifest().history(), backup.history(), sequence);
-    }
-
-    private static boolean diverge(History own, History other, long sequence) {
-        return own.isCompleteFrom(sequence) && other.isCompleteFrom(sequence) && own.divergesFrom(other, sequence);
-    }
-
-    /** Whether the other files of a store without a MANIFEST show that the backup's record may be that of a fork. */
-    private boolean mayBeForked(@Nullable Manifest backup, long sequence) {
-        if (backup == null) {
-            return false;
-        }
-        History other = backup.history();
-        // The fork may have begun anywhere in the epoch in which it first shows.
-        return (forkedAt > 0 && (sequence >= forkedAt || other.idAt(sequence) == other.idAt(forkedAt)))
-                || (sequence <= untilLastMerge.last() && diverge(untilLastMerge, other, sequence));
     }
 
     private RepairPlan result() throws IOException {

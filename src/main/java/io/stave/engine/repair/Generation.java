@@ -44,35 +44,6 @@ public record Generation(String name, StoreDirectory files, boolean isLater) {
                 .toList();
     }
 
-    /** Whether it may have writes that the store never had. */
-    boolean mayHaveOtherWrites(StoreDirectory store, RepairPlan plan) throws IOException {
-        return isLater || firstForkedSequence(store, plan) > 0;
-    }
-
-    /**
-     * Returns the first sequence that it is known to use for another write than the store, or 0. This is for a store
-     * without a MANIFEST, which has no history, but whose log has nonces (I21).
-     */
-    long firstForkedSequence(StoreDirectory store, RepairPlan plan) throws IOException {
-        Manifest manifest = plan.rebuild() == null ? null : manifest();
-        if (manifest == null) {
-            return 0;
-        }
-        for (FoundSegment own : SegmentDiscovery.of(store).segments().values()) {
-            long first = plan.manifest()
-                    .segment(own.id())
-                    .map(ListedSegment::minSequence)
-                    .orElse(0L);
-            if (own.isLog()
-                    && first > 0
-                    && first <= manifest.lastSealedSequence()
-                    && own.provenance(manifest).isForeign(first)) {
-                return first;
-            }
-        }
-        return 0;
-    }
-
     /** Whether it has a common ancestor with a store, and so can hold any of its records. */
     boolean isRelatedTo(Manifest store) throws IOException {
         Manifest manifest = manifest();

@@ -97,7 +97,7 @@ final class SegmentCopies {
         Manifest saved = generation.manifest();
         if (damage.kept() == 0) {
             // A digest decides by itself, even if the backup has diverged later.
-            return damage.segment().digest() == 0 && saved != null && hasDiverged(store, generation, saved);
+            return damage.segment().digest() == 0 && saved != null && hasOtherHeader(store, generation, saved);
         }
         // Two histories differ most likely at the end.
         long[] last = new long[2];
@@ -181,9 +181,10 @@ final class SegmentCopies {
         for (Generation generation : generations) {
             Manifest manifest = generation.manifest();
             if (manifest != null
-                    && !generation.mayHaveOtherWrites(store, plan)
+                    && !generation.isLater()
                     && Generation.isOf(plan.manifest(), manifest)
-                    && !hasDiverged(store, generation, manifest)) {
+                    && !new BackupHistory(store, plan, manifest).isFork()
+                    && !hasOtherHeader(store, generation, manifest)) {
                 SegmentDiscovery files = SegmentDiscovery.of(store).withNewestList();
                 List<Copy> copies = new ArrayList<>();
                 for (ListedSegment listed : manifest.segments()) {
@@ -205,7 +206,7 @@ final class SegmentCopies {
         return List.of();
     }
 
-    private static boolean hasDiverged(StoreDirectory store, Generation generation, Manifest manifest)
+    private static boolean hasOtherHeader(StoreDirectory store, Generation generation, Manifest manifest)
             throws IOException {
         for (ListedSegment listed : manifest.segments()) {
             String name = SegmentNames.segment(listed.id());
