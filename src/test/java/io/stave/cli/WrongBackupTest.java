@@ -9,6 +9,10 @@ import io.stave.CheckpointOptions;
 import io.stave.CorruptionException;
 import io.stave.Stave;
 import io.stave.engine.format.manifest.History;
+import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.io.RealDirectory;
+import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.support.QuietLog;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -105,6 +109,23 @@ class WrongBackupTest {
         Files.write(segment, original);
         ours.run(0, "repair");
         ours.assertIntact();
+    }
+
+    /** The checkpoint finds the other digest. The merge that would mend the segment must not hide it. */
+    @Test
+    void mergeKeepsOutRecordsOfAnotherCopyBehindTheRightHeader() throws IOException {
+        byte[] mixed = Files.readAllBytes(write(fork("theirs", "copy"), "THEM"));
+        SampleStore ours = fork("ours", "copy");
+        Path segment = write(ours, "OURS");
+        System.arraycopy(Files.readAllBytes(segment), 0, mixed, 0, SegmentHeader.LENGTH);
+        Files.write(segment, mixed);
+
+        try (Stave store = ours.open()) {
+            assertThrows(CorruptionException.class, () -> store.checkpoint(directory.resolve("backup")));
+            store.merge();
+        }
+
+        assertContains("another copy", ours.refusal());
     }
 
     @Test
@@ -235,6 +256,28 @@ class WrongBackupTest {
         backup.assertIntact();
     }
 
+    /** A checkpoint of release 0.8 has no history, so only its version shows the rollback. */
+    @Test
+    void storeThatWasRolledBackKeepsANewerCheckpointWithoutHistory() throws IOException {
+        SampleStore stale = fork("stale", "copy");
+        SampleStore backup = new SampleStore(directory.resolve("backup"));
+        CheckpointOptions copy = CheckpointOptions.defaults().link(false);
+        try (Stave store = origin.open()) {
+            origin.put(store, "newer", "value");
+            store.checkpoint(backup.path, copy);
+        }
+        try (StoreDirectory files = RealDirectory.open(backup.path)) {
+            ManifestFile.install(files, ManifestFile.read(files).withHistory(History.NONE));
+        }
+        try (Stave store = stale.open()) {
+            IllegalArgumentException refusal =
+                    assertThrows(IllegalArgumentException.class, () -> store.checkpoint(backup.path, copy));
+            assertContains("but the store is at", refusal.getMessage());
+        }
+        backup.expected.putAll(origin.expected);
+        backup.assertIntact();
+    }
+
     @ParameterizedTest
     @CsvSource({"0, false", "0, true", "1, false", "1, true"})
     void rebuiltStoreDoesNotReplaceTheOnlyCopyOfASegment(int newerSegments, boolean merges) throws IOException {
@@ -263,6 +306,29 @@ class WrongBackupTest {
             preserved.expected.putAll(backup.expected);
             preserved.assertIntact();
         }
+    }
+
+    /** Both have merged their logs away, so no file name is shared and only MERGED shows the fork. */
+    @Test
+    void rebuildTakesNoLaterSegmentOfAFork() throws IOException {
+        SampleStore theirs = fork("theirs", "copy");
+        Path backup = directory.resolve("backup");
+        try (Stave store = theirs.open()) {
+            IntStream.range(0, 6).forEach(round -> theirs.fill(store, "theirs"));
+            store.merge();
+            theirs.put(store, "old0", "theirs");
+            store.checkpoint(backup);
+        }
+        SampleStore ours = fork("ours", "copy");
+        try (Stave store = ours.open()) {
+            ours.put(store, "old0", "ours");
+            store.merge();
+        }
+        Files.delete(ours.path.resolve("MANIFEST"));
+
+        ours.run(0, "repair", "--from", backup.toString());
+
+        ours.assertIntact();
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.stave.engine.format.segment.SegmentWalk;
 import io.stave.engine.io.FileHeader;
 import io.stave.engine.io.FileWindow;
 import io.stave.engine.io.ReadableFile;
+import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.segments.KnownDamage.Blocker;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.segments.SegmentIdentity;
@@ -82,8 +83,12 @@ final class InputReader implements Closeable {
     /** The outputs get their own digests, so nothing could expose another copy's records afterwards (I21). */
     private void checkIdentity(Segment input, ReadableFile opened) throws IOException {
         ListedSegment listed = input.listed();
+        StoreDirectory directory = context.store().directory;
+        // The known damage may be just that: intact records with another digest.
         if (identified.add(input)
-                && SegmentIdentity.isOfAnotherCopy(context.store().directory, opened, listed, this::scanned)) {
+                && (input.damaged()
+                        ? SegmentIdentity.isPartlyOfAnotherCopy(directory, opened, listed, this::scanned)
+                        : SegmentIdentity.isOfAnotherCopy(directory, opened, listed, this::scanned))) {
             throw SegmentIdentity.ofAnotherCopy(listed, "the MANIFEST", FileHeader.FOREIGN_FILE_ADVICE);
         }
     }

@@ -5,7 +5,6 @@ import io.stave.engine.common.Failures;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintReader;
 import io.stave.engine.format.manifest.ListedSegment;
-import io.stave.engine.format.manifest.Stamp;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.FileHeader;
@@ -75,12 +74,9 @@ public final class ReplacedSegments {
         }
     }
 
-    /** The records decide even if the header matches, since only a part of the file may have been replaced. */
     private static boolean hasOtherRecords(StoreDirectory directory, ListedSegment listed) throws IOException {
         try (ReadableFile file = directory.open(SegmentNames.segment(listed.id()))) {
-            return SegmentIdentity.isOfAnotherCopy(directory, file, listed, record -> {})
-                    || (Stamp.isConfirmed(listed.stamp())
-                            && SegmentIdentity.hasOtherRecords(directory, file, listed, record -> {}));
+            return SegmentIdentity.isPartlyOfAnotherCopy(directory, file, listed, record -> {});
         } catch (NoSuchFileException e) {
             return false; // the inspection reports it
         }

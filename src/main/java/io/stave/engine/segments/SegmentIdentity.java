@@ -69,8 +69,16 @@ public final class SegmentIdentity {
         return hasOtherRecords(directory, file, listed, progress);
     }
 
+    /** Like {@link #isOfAnotherCopy}, but reads the records in any case, since only a part may have been replaced. */
+    public static boolean isPartlyOfAnotherCopy(
+            StoreDirectory directory, ReadableFile file, ListedSegment listed, RecordVisitor progress)
+            throws IOException {
+        return isOfAnotherCopy(directory, file, listed, progress)
+                || (Stamp.isConfirmed(listed.stamp()) && hasOtherRecords(directory, file, listed, progress));
+    }
+
     /** Whether the intact records of a sealed segment contradict its digest or its hint. */
-    public static boolean hasOtherRecords(
+    private static boolean hasOtherRecords(
             StoreDirectory directory, ReadableFile file, ListedSegment listed, RecordVisitor progress)
             throws IOException {
         if (!listed.isSealed()) {
