@@ -313,4 +313,24 @@ class RepairTest {
         }
         assertArrayEquals(bytes, Files.readAllBytes(segment));
     }
+
+    /** The next open cuts the log before that put (I4). */
+    @Test
+    void putBehindATornTailDoesNotHideALostValue() throws IOException {
+        SampleStore running = new SampleStore(directory.resolve("running"));
+        running.fill("old");
+        SampleStore crashed;
+        try (Stave store = running.open()) {
+            running.put(store, "torn", "the torn value");
+            running.put(store, "old5", "behind the tail");
+            crashed = running.copy("crashed");
+        }
+        crashed.damage(".seg", "the torn value");
+        crashed.damage(".seg", "value of old5;");
+
+        SampleStore.assertContains("lost in total 1 key", crashed.run(0, "repair"));
+
+        crashed.expected.keySet().removeAll(List.of("torn", "old5"));
+        crashed.assertIntact();
+    }
 }

@@ -27,12 +27,7 @@ final class DoubtfulPuts {
     /** Returns those that no record or drop supersedes once the plan has been executed. */
     List<KeyRecord> newest(StoreDirectory directory, RepairPlan plan) throws IOException {
         if (!byKey.isEmpty()) {
-            Map<String, Long> logEnds = plan.logEnds(directory);
-            plan.walk(directory, file -> record -> {
-                if (record.offset() < logEnds.getOrDefault(file, Salvage.WHOLE_FILE)) {
-                    supersede(record.key(), record.sequence());
-                }
-            });
+            plan.walk(directory, file -> record -> supersede(record.key(), record.sequence()));
             plan.lostRecords().forEach(lost -> supersede(lost.key(), lost.version()));
             byKey.values().removeIf(put -> plan.drops().hide(KeyBytes.of(put.key()), put.version()));
         }

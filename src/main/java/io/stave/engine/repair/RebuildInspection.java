@@ -166,15 +166,16 @@ final class RebuildInspection {
         merges.collect(doubtful);
         List<KeyRecord> puts = doubtful.newest(directory, plan);
         List<KeyRecord> undecided = puts.stream().filter(merges::wasDropped).toList();
+        List<LostDrops.Missing> absent = warnings.missing();
         List<LostDrops.Missing> missing = new ArrayList<>(unreadable);
-        missing.addAll(warnings.missing());
+        missing.addAll(absent);
         List<String> lostDrops = LostDrops.find(directory, files, union, merged, missing);
         return plan.with(
                         new Rebuild(
                                 reason,
                                 List.copyOf(leftovers),
                                 undecided,
-                                warnings.missing().size(),
+                                absent.size(),
                                 warnings.namesWithoutFile(),
                                 unreadable.stream().map(LostDrops.Missing::name).toList(),
                                 false,

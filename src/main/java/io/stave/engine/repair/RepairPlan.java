@@ -10,7 +10,6 @@ import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.segments.Drops;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -145,17 +144,9 @@ public record RepairPlan(
                 .toList();
     }
 
-    /** Where the next open cuts the unsealed segments that the repair leaves alone, by file name. */
-    Map<String, Long> logEnds(StoreDirectory directory) throws IOException {
-        List<ListedSegment> log = new ArrayList<>(manifest.segments());
-        log.removeIf(ListedSegment::isSealed);
-        ownDamages().forEach(damage -> log.remove(damage.segment()));
-        return LogParts.of(directory, manifest.sequenceCeiling(), log).stream()
-                .collect(Collectors.toMap(
-                        part -> SegmentNames.segment(part.segment().id()), LogPart::end));
-    }
-
-    /** Visits the records that the repair keeps. {@code visitors} returns the visitor for a file name. */
+    /**
+     * Visits the records that the repair and the next open keep. {@code visitors} returns the visitor for a file name.
+     */
     void walk(StoreDirectory directory, Function<String, RecordVisitor> visitors) throws IOException {
         walk(directory, Set.of(), visitors);
     }
@@ -176,8 +167,14 @@ public record RepairPlan(
                 });
             }
         }
+        Map<ListedSegment, Long> logEnds = LogParts.of(
+                        directory,
+                        manifest.sequenceCeiling(),
+                        intact.stream().filter(segment -> !segment.isSealed()).toList())
+                .stream()
+                .collect(Collectors.toMap(LogPart::segment, LogPart::end));
         for (ListedSegment segment : intact) {
-            long end = segment.isSealed() ? segment.length() : Salvage.WHOLE_FILE;
+            long end = logEnds.getOrDefault(segment, segment.length());
             new Salvage(directory, manifest.sequenceCeiling(), segment, end)
                     .walk(visitors.apply(SegmentNames.segment(segment.id())));
         }
