@@ -16,6 +16,8 @@ import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.CompactKeydir;
 import io.stave.engine.log.PeriodicSync;
 import io.stave.engine.merge.BackgroundMerge;
+import io.stave.engine.query.Queries;
+import io.stave.engine.query.rangeindex.RangeIndex;
 import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.transaction.TransactionContext;
@@ -36,6 +38,16 @@ public final class StoreInternals {
 
     private static StoreComponents components(Stave store) {
         return ((Engine) store).components;
+    }
+
+    public static RangeIndex rangeIndex(Stave store) {
+        try {
+            Field field = Queries.class.getDeclaredField("index");
+            field.setAccessible(true);
+            return (RangeIndex) field.get(components(store).queries);
+        } catch (ReflectiveOperationException e) {
+            throw new AssertionError(e);
+        }
     }
 
     /** Returns the background merge of an inline store. */

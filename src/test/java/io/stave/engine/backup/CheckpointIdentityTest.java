@@ -24,6 +24,7 @@ import io.stave.engine.format.hint.HintReader;
 import io.stave.engine.format.hint.RunWriter;
 import io.stave.engine.format.image.TableFile;
 import io.stave.engine.format.manifest.History;
+import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.StoreDirectory;
@@ -137,6 +138,22 @@ class CheckpointIdentityTest {
     @Test
     void segmentsDifferInAnyRecord() throws Exception {
         assertForksDiffer(".seg", WITHOUT_NONCES, (store, directory, fork) -> store.put(key(1), key(fork)));
+    }
+
+    /** The headers of two forks' segments are the same if release 0.8 wrote them. */
+    @Test
+    void segmentsWithTheSameHeaderDifferInTheirDigest() throws IOException {
+        try (Stave store = open(origin)) {
+            store.put(key(1), key(1));
+        }
+        SimulatedDirectory files = copyOf(origin);
+        ListedSegment one = ManifestFile.read(files).segments().get(0);
+        ListedSegment other = ListedSegment.sealed(
+                one.storeId(), one.id(), one.length(), one.digest() + 1, one.minSequence(), one.maxSequence());
+        FileIdentities identities = new FileIdentities();
+        assertNotEquals(
+                identities.segment(files, one).identity(),
+                identities.segment(files, other).identity());
     }
 
     @Test

@@ -24,7 +24,9 @@ import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
 import io.stave.engine.common.EngineSettings;
 import io.stave.engine.format.image.TableFile;
+import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.FileHeader;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.segments.StoreFiles;
@@ -251,6 +253,27 @@ class FastCheckpointTest {
         }
         upload(report);
         assertEquals(content(store), contentOf(report.directory()));
+    }
+
+    /** The checkpoint that has the other link must not change. */
+    @Test
+    void openTrimsNoSegmentThatHasAnotherLink() throws IOException {
+        List<Long> ids = ManifestFile.read(directory).segments().stream()
+                .map(ListedSegment::id)
+                .toList();
+        store.close();
+        Path linked = root.resolve("store").resolve(SegmentNames.segment(ids.get(0)));
+        Path alone = root.resolve("store").resolve(SegmentNames.segment(ids.get(1)));
+
+        for (Path segment : List.of(linked, alone)) {
+            Files.write(segment, new byte[64 << 10], StandardOpenOption.APPEND);
+        }
+        long withSlack = Files.size(Files.createLink(newPath(), linked));
+
+        store = Stave.open(root.resolve("store"), OPTIONS);
+
+        assertEquals(withSlack, Files.size(linked));
+        assertTrue(Files.size(alone) <= OPTIONS.segmentLength());
     }
 
     @Test

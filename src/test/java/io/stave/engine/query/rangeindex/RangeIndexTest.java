@@ -18,11 +18,13 @@ import io.stave.Snapshot;
 import io.stave.Stave;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
+import io.stave.engine.StoreInternals;
 import io.stave.engine.common.EngineSettings;
 import io.stave.engine.common.IndexMemory;
 import io.stave.engine.common.IndexSettings;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.io.RealDirectory;
+import io.stave.engine.keydir.Location;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.FileOp;
@@ -35,6 +37,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
@@ -435,22 +438,19 @@ class RangeIndexTest {
     }
 
     @Test
-    void locationThatAWriteHasOutdatedIsNotRemembered() throws Exception {
+    void locationThatAWriteHasOutdatedIsNotRemembered() {
         locate(0, 30);
-        store.put(key(0), VALUE);
-        Thread test = Thread.currentThread();
-        // The scan has looked up its first key when it reaches that key's record.
-        Gate gate = directory.hold(FileOp.TOUCH, name -> !Thread.currentThread().equals(test));
-        Background<?> scan = Background.run(() -> versions(store, 0, 30));
-        long version;
-        try {
-            gate.awaitArrivals(1);
-            version = store.put(key(0), VALUE);
-        } finally {
-            directory.open(gate);
-        }
-        scan.join();
-        assertEquals(version, versions(store, 0, 30).get(0));
+        RangeIndex index = StoreInternals.rangeIndex(store);
+        // These are the steps of a scan, with a write before the last one.
+        long stamp = index.stamp();
+        Leaf leaf = Objects.requireNonNull(index.find(key(10), false));
+        int position = leaf.countBefore(key(10));
+        Location[] found = {new Location()};
+        assertTrue(Objects.requireNonNull(leaf.locations()).get(position, found[0]));
+        long version = store.put(key(10), VALUE);
+        index.remember(leaf, stamp, position, 1, found, 1);
+
+        assertEquals(version, versions(store, 0, 30).get(1));
     }
 
     @Test
