@@ -27,7 +27,8 @@ final class RandomMutants {
             List.of("write", "log", "blob", "segments", "recovery", "merge", "drop", "backup", "repair", "damage");
 
     /** Methods that the compiler writes, or that only describe. */
-    private static final Pattern IGNORED_METHOD = Pattern.compile("<clinit>|toString|hashCode|equals|values|\\$values");
+    private static final Pattern IGNORED_METHOD =
+            Pattern.compile("<clinit>|toString|hashCode|equals|valueOf|values|\\$values");
 
     private static final Pattern GENERATED_LINE = Pattern.compile("assert .*|(\\w+ )?record .*|}|(} catch|try) \\(.*");
 
@@ -64,7 +65,19 @@ final class RandomMutants {
 
     /** The compiler copies such a block for each exit. Only the first copy counts. */
     private static boolean isInFinally(MutationDetails mutant) {
-        return line(mutant, -1).equals("} finally {");
+        List<String> lines = source(mutant);
+        int depth = Integer.MAX_VALUE;
+        for (int i = mutant.getLineNumber() - 1; i >= 0; i--) {
+            String code = lines.get(i).stripLeading();
+            int indent = lines.get(i).length() - code.length();
+            if (!code.isEmpty() && indent < depth) {
+                if (code.equals("} finally {")) {
+                    return true;
+                }
+                depth = indent;
+            }
+        }
+        return false;
     }
 
     private static String place(MutationDetails mutant) {
@@ -85,16 +98,14 @@ final class RandomMutants {
     }
 
     static String line(MutationDetails mutant) {
-        return line(mutant, 0);
+        return source(mutant).get(Math.max(1, mutant.getLineNumber()) - 1).strip();
     }
 
-    private static String line(MutationDetails mutant, int offset) {
+    private static List<String> source(MutationDetails mutant) {
         Path source = SOURCES.resolve(mutant.getClassName().getPackage().asInternalName())
                 .resolve(mutant.getFilename());
         try {
-            return Files.readAllLines(source)
-                    .get(Math.max(1, mutant.getLineNumber() + offset) - 1)
-                    .strip();
+            return Files.readAllLines(source);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
