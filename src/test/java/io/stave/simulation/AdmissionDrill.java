@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static io.stave.simulation.SideStore.SYNC;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -8,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.Batch;
 import io.stave.Compression;
 import io.stave.DiskRoom;
-import io.stave.Durability;
 import io.stave.Stave;
 import io.stave.StoreFullException;
 import io.stave.WriteOptions;
@@ -27,7 +27,6 @@ import java.util.stream.Stream;
 final class AdmissionDrill {
 
     private static final int PROBED_KEYS = 24;
-    private static final WriteOptions SYNC = WriteOptions.defaults().durability(Durability.SYNC);
 
     private final Simulation run;
     private final Dice dice;
@@ -174,8 +173,7 @@ final class AdmissionDrill {
         volume.fillUntil(dice.of(5_000, 14_000, 30_000));
         run.idle(Duration.ofSeconds(3));
         long spare = volume.spare();
-        side.process().beforeSegmentSync =
-                () -> run.scheduler.sleep(Duration.ofMillis(200).toNanos());
+        side.slowDownFsyncs(Duration.ofMillis(200));
         boolean asynchronous = run.either(dice);
         int[] fillers = volume.fillers().toArray();
         List<CompletableFuture<?>> writers = new ArrayList<>();

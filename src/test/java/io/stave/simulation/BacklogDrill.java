@@ -8,9 +8,7 @@ import io.stave.MergePolicy;
 import io.stave.SegmentStats;
 import io.stave.Stats;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.LocalTime;
-import java.time.ZoneId;
 import java.util.List;
 import java.util.stream.IntStream;
 
@@ -114,8 +112,7 @@ final class BacklogDrill {
 
     /** No open merges outside the window, and the first inside it does. */
     private void awaitWindow() {
-        LocalTime from = LocalTime.ofInstant(Instant.ofEpochMilli(run.millis()), ZoneId.systemDefault())
-                .plusHours(5);
+        LocalTime from = run.timeOfDay().plusHours(5);
         side.options = side.options.mergePolicy(MergePolicy.automatic().within(from, from.plusHours(1)));
         Runnable work = () -> IntStream.range(0, 6).forEach(key -> side.put(key, 400));
         assertEquals(7, runUntilOneWaits(work, 7), "an open merges outside the window");

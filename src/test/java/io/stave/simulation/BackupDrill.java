@@ -63,7 +63,7 @@ final class BackupDrill {
         if (!dead.isEmpty() && dice.oneIn(3)) {
             Stored victim = dice.among(dead);
             run.log("damage the dead " + victim);
-            files.flip(victim.file(), victim.end() - 1);
+            victim.damageIn(files);
         } else if (dice.oneIn(3)) {
             Disks.list(files, ".hint").forEach(hint -> Disks.delete(files, hint));
         }

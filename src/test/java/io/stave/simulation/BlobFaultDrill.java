@@ -1,7 +1,9 @@
 package io.stave.simulation;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Batch;
 import io.stave.BatchResult;
@@ -10,9 +12,11 @@ import io.stave.BlobWriter;
 import io.stave.Durability;
 import io.stave.Stave;
 import io.stave.StoreClosedException;
+import io.stave.StoreFailedException;
 import io.stave.StoreFullException;
 import io.stave.StoreIOException;
 import io.stave.WriteOptions;
+import io.stave.engine.format.blob.BlobNames;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Fault;
 import java.nio.ByteBuffer;
@@ -20,6 +24,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.function.Executable;
 
 /** A blob that is refused, fails or meets a close leaves no file. One that is acknowledged is durable. */
 final class BlobFaultDrill {
@@ -46,7 +51,10 @@ final class BlobFaultDrill {
                                 drill::fullDisk,
                                 drill::inBatches,
                                 drill::closeMeanwhile,
-                                drill::duringLoad)
+                                drill::duringLoad,
+                                drill::misuse,
+                                drill::failResume,
+                                drill::uncertainCommit)
                         .run();
                 drill.assertNoOtherFiles();
             });
@@ -159,8 +167,7 @@ final class BlobFaultDrill {
         assertEquals(created, run.hardware.blobsCreated(), "blobs are written for a known conflict");
 
         // The expiry that the batch finds is not the one that it has to keep, so it is encoded twice.
-        side.process().beforeSegmentSync =
-                () -> run.scheduler.sleep(Duration.ofSeconds(1).toNanos());
+        side.slowDownFsyncs(Duration.ofSeconds(1));
         WriteOptions expiring =
                 WriteOptions.defaults().durability(Durability.SYNC).timeToLive(Duration.ofDays(1));
         CompletableFuture<?> pending = store.putAsync(side.keys.key(3), new byte[1], expiring);
@@ -223,5 +230,69 @@ final class BlobFaultDrill {
             assertEquals(side.liveBlobs(side.files), Disks.list(side.files, ".blob"));
         }
         side.open();
+    }
+
+    /** A writer counts only the bytes that are still to come, and neither it nor a closed store takes further calls. */
+    private void misuse() {
+        side.options = side.options.uploadLifetime(Duration.ofSeconds(Long.MAX_VALUE));
+        Stave store = side.open();
+        byte[] key = side.keys.key(0);
+        BlobWriter writer = store.openWriter(key);
+        writer.write(ByteBuffer.allocate(LENGTH));
+        assertDoesNotThrow(() -> writer.stream().close());
+        assertThrows(IllegalStateException.class, () -> writer.expect(LENGTH));
+        BlobUpload upload = store.beginUpload(key);
+        upload.close();
+        side.reopen();
+        side.store().resumeUpload(upload.id()).abort();
+        List<Executable> calls = List.of(
+                () -> store.openWriter(key),
+                () -> store.beginUpload(key),
+                () -> store.resumeUpload(upload.id()),
+                store::uploads);
+        calls.forEach(call -> assertThrows(StoreClosedException.class, call));
+    }
+
+    /** An upload that cannot be read is reported, and can be resumed later. */
+    private void failResume() {
+        Stave store = side.open();
+        BlobUpload upload = store.beginUpload(side.keys.key(0));
+        upload.close();
+        String journal = BlobNames.upload(upload.id());
+        side.process().unreadable.add(journal);
+        assertEquals(List.of(), store.uploads());
+        run.assertWarned(journal + " cannot be read");
+        side.process().unreadable.clear();
+        run.idle(Duration.ofSeconds(2));
+        for (int call = 1; call <= 4; call++) {
+            side.files.failAt(call, Fault.EIO.on(Fault.Call.OPEN));
+            try {
+                store.resumeUpload(upload.id()).close();
+            } catch (StoreIOException e) {
+                run.log(e.toString());
+            }
+            side.files.heal();
+        }
+        store.resumeUpload(upload.id()).abort();
+    }
+
+    /** The record may be in the log, so an abort must leave the blob to the next open. */
+    private void uncertainCommit() {
+        side.open();
+        side.put(0, 10);
+        run.idle(Duration.ofSeconds(2));
+        BlobUpload upload = side.store().beginUpload(side.keys.key(1));
+        upload.write(0, ByteBuffer.allocate(10));
+        side.process().beforeSegmentSync = () -> side.files.failAt(1, Fault.EIO.on(Fault.Call.FORCE));
+        side.failed = true;
+        assertThrows(StoreFailedException.class, upload::commit);
+        upload.abort();
+        assertTrue(side.files.has(BlobNames.blob(upload.id()))
+                && !side.process().held().contains(BlobNames.upload(upload.id())));
+        side.reopen();
+        side.store()
+                .uploads()
+                .forEach(left -> side.store().resumeUpload(left.id()).abort());
+        side.put(1, 10);
     }
 }

@@ -65,6 +65,9 @@ enum Check {
     /** A closed store holds no file, mapping, memory or lock. */
     LEAKS(99),
 
+    /** An open one keeps nothing on the heap for work that has ended. */
+    FOOTPRINT(99),
+
     /** A checkpoint holds the state at its call. */
     BACKUP(99),
     /** Files of one identity are equal, and equal files keep their identity. */

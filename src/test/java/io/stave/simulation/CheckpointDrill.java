@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -159,7 +160,7 @@ final class CheckpointDrill {
             assertTrue(process.isDead(), e::toString);
         }
         target = target.afterCrash(Disks.anyCrash(target, dice));
-        SimulatedDirectory copy = target.afterCrash(CrashState.everything());
+        SimulatedDirectory copy = Disks.copy(target);
         if (copy.has("MANIFEST")) {
             try (Stave store = side.open(copy)) {
                 long[] found = IntStream.range(0, KEYS)
@@ -180,7 +181,7 @@ final class CheckpointDrill {
     /** Only a verifying update finds damage in the copy of a file that the store has reported, and replaces it. */
     private void damageBoth() {
         int key = side.anyKey();
-        byte[] value = Keys.value(dice.below(1 << 30), dice.of(100, SideStore.BLOB_THRESHOLD + 1));
+        byte[] value = Keys.value(dice.below(1 << 30), dice.of(100, BLOB_LENGTH));
         side.put(key, value, WriteOptions.defaults());
         update();
         run.idle(Duration.ofSeconds(2));
@@ -215,7 +216,7 @@ final class CheckpointDrill {
     /** A checkpoint that verifies finds damage that no read has met. */
     private void damageUnnoticed() {
         int key = side.anyKey();
-        byte[] value = Keys.value(dice.below(1 << 30), dice.of(100, SideStore.BLOB_THRESHOLD + 1));
+        byte[] value = Keys.value(dice.below(1 << 30), dice.of(100, BLOB_LENGTH));
         side.put(key, value, WriteOptions.defaults());
         side.checkpoint();
         run.idle(Duration.ofSeconds(2));

@@ -130,6 +130,8 @@ class ChecksFailTest {
                         () -> System.getLogger("io.stave")
                                 .log(System.Logger.Level.DEBUG, "bug", new NullPointerException());
                     case LEAKS -> this::leakAFile;
+                    case FOOTPRINT ->
+                        () -> withLie("openWriter", ChecksFailTest::leakAWriter, Operation.FOOTPRINT_DRILL);
                     case BACKUP -> () -> withWrongValues(Operation.CHECKPOINT, Operation.IDLE);
                     case BACKUP_IDENTITY -> this::changeASealedSegment;
                     case INTERRUPTED_BACKUP -> this::interruptAnUpdateWithWrongValues;
@@ -421,6 +423,11 @@ class ChecksFailTest {
             StoreInternals.scrubber(run.host.store()).close();
             Operation.LASTING_DAMAGE.run(run, dice);
         }
+    }
+
+    private static @Nullable Object leakAWriter(Stave store, Object[] arguments, Truth truth) throws Throwable {
+        truth.call();
+        return truth.call();
     }
 
     private static Object refuse() {

@@ -1,12 +1,13 @@
 package io.stave.simulation;
 
+import static io.stave.simulation.SideStore.BLOB_LENGTH;
+import static io.stave.simulation.SideStore.SYNC;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Batch;
-import io.stave.Durability;
 import io.stave.Entry;
 import io.stave.MergeReport;
 import io.stave.SegmentStats;
@@ -23,7 +24,6 @@ import java.util.stream.IntStream;
 final class ClockDrill {
 
     private static final int KEYS = 8;
-    private static final WriteOptions SYNC = WriteOptions.defaults().durability(Durability.SYNC);
 
     private final Simulation run;
     private final Dice dice;
@@ -71,8 +71,7 @@ final class ClockDrill {
             return;
         }
         run.log("the write is pending");
-        side.process().beforeSegmentSync =
-                () -> run.scheduler.sleep(Duration.ofSeconds(1).toNanos());
+        side.slowDownFsyncs(Duration.ofSeconds(1));
         CompletableFuture<?> pending = store.applyAsync(write, SYNC);
         call.run();
         Simulation.join(pending);
@@ -179,7 +178,7 @@ final class ClockDrill {
         side.put(shadows ? 0 : 2, 100);
         side.seal();
         long expiry = now + 10;
-        long version = store.put(key, side.value(dice.of(300, SideStore.BLOB_THRESHOLD + 1)), until(expiry));
+        long version = store.put(key, side.value(dice.of(300, BLOB_LENGTH)), until(expiry));
         boolean inBlob = store.stats().blobs().count() > 0;
         if (dice.oneIn(2)) {
             side.put(3, 100);

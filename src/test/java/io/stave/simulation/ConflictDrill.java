@@ -1,18 +1,17 @@
 package io.stave.simulation;
 
+import static io.stave.simulation.SideStore.SYNC;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Batch;
-import io.stave.Durability;
 import io.stave.Isolation;
 import io.stave.Range;
 import io.stave.Stave;
 import io.stave.Transaction;
 import io.stave.TransactionConflictException;
 import io.stave.TransactionHandle;
-import io.stave.WriteOptions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -28,7 +27,6 @@ import java.util.stream.IntStream;
 final class ConflictDrill {
 
     private static final int KEYS = 40;
-    private static final WriteOptions SYNC = WriteOptions.defaults().durability(Durability.SYNC);
 
     private final Simulation run;
     private final Dice dice;
@@ -57,8 +55,7 @@ final class ConflictDrill {
             side.options = side.options.segmentLength(1 << 20);
             side.open();
             side.putAll(10);
-            side.process().beforeSegmentSync =
-                    () -> run.scheduler.sleep(Duration.ofMillis(100).toNanos());
+            side.slowDownFsyncs(Duration.ofMillis(100));
             for (int i = 0; i < 20; i++) {
                 new ConflictDrill(run, dice, side).transact();
                 side.check();

@@ -12,7 +12,6 @@ import io.stave.StoreHealth;
 import io.stave.StoreListener;
 import io.stave.engine.common.ScrubSettings;
 import io.stave.engine.format.segment.RecordFormat;
-import io.stave.engine.format.segment.SegmentNames;
 import io.stave.simulation.DamagedFiles.Stored;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,7 +45,8 @@ final class DamageDrill implements StoreListener {
             side.work(30 + dice.below(40));
             side.put(side.anyKey(), 100);
             side.seal();
-            dice.<Runnable>of(drill::read, drill::scrub).run();
+            run.inTurn(dice, drill::read, drill::scrub, drill::read, drill::scrub, drill::readLongRecord)
+                    .run();
         }
     }
 
@@ -86,7 +86,7 @@ final class DamageDrill implements StoreListener {
                         assertEquals(victim.file(), again.file());
                     }
                 }
-                assertEquals(List.of(SegmentNames.parse(victim.file()).orElseThrow()), damagedIds(victim.file()));
+                assertEquals(List.of(victim.segmentId()), damagedIds(victim.file()));
             });
             side.files.flip(victim.file(), offset);
         }
@@ -154,6 +154,26 @@ final class DamageDrill implements StoreListener {
             run.idle(Duration.ofSeconds(10));
             assertEquals(List.of(), side.store().health().problems());
             assertFalse(side.files.has(file));
+        });
+        side.check();
+    }
+
+    /** It is verified in pieces, also if the call needs only its version, or lends its bytes. */
+    private void readLongRecord() {
+        side.options = side.options.blobThreshold(64 << 10).cacheBytes(256 << 10);
+        side.reopen();
+        byte[] key = side.keys.key(0);
+        byte[] value = side.value(20_000);
+        side.wrote(0, side.store().compareAndSet(key, side.put(0, 20_000), value), value);
+        side.seal();
+        run.ledger.make(Check.DAMAGE_REPORTED, () -> {
+            Stored victim = side.newest(0);
+            victim.damageIn(side.files);
+            assertThrows(CorruptionException.class, () -> side.store().compareAndSet(key, side.versions[0], key));
+            assertThrows(CorruptionException.class, () -> side.store().read(key, (bytes, version) -> version));
+            victim.damageIn(side.files);
+            int length = side.store().read(key, (bytes, version) -> bytes.remaining());
+            assertEquals(value.length, length);
         });
         side.check();
     }

@@ -37,6 +37,15 @@ final class DamagedFiles {
             return record.kind();
         }
 
+        long segmentId() {
+            return SegmentNames.parse(file).orElseThrow();
+        }
+
+        /** Flips its last byte. A second call restores it. */
+        void damageIn(SimulatedDirectory files) {
+            files.flip(file, end() - 1);
+        }
+
         boolean appliesTo(int key) {
             return record.first() <= key && key < record.end();
         }

@@ -16,6 +16,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 
 /** Access to simulated files from outside any process. No fault may be pending. */
 final class Disks {
@@ -123,5 +124,26 @@ final class Disks {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    static void deleteIf(boolean condition, SimulatedDirectory disk, String name) {
+        if (condition) {
+            delete(disk, name);
+        }
+    }
+
+    static void editManifest(SimulatedDirectory disk, UnaryOperator<Manifest> change) {
+        try {
+            ManifestFile.install(disk, change.apply(manifest(disk)));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Copies the segments, hints and blobs that {@code to} lacks. */
+    static void addData(SimulatedDirectory from, SimulatedDirectory to) {
+        list(from, "").stream()
+                .filter(name -> name.matches(".*[.](seg|hint|blob)") && !to.has(name))
+                .forEach(name -> copy(from, to, name));
     }
 }

@@ -3,12 +3,14 @@ package io.stave.simulation;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.Batch;
 import io.stave.MergePlan;
 import io.stave.MergePolicy;
 import io.stave.MergeReport;
 import io.stave.Snapshot;
 import io.stave.Stats;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.stream.IntStream;
 
 /** Bounds what drops cost: tombstones, memory for snapshots, and the garbage that they keep from merges. */
@@ -51,7 +53,13 @@ final class DropDrill {
     private void dropMost() {
         Stats before = side.store().stats();
         run.log("drop most keys");
-        side.drop(dice.below(10), KEYS - dice.below(10));
+        KeyUniverse.Span span = side.keys.between(dice.below(10), KEYS - 1 - dice.below(10));
+        if (dice.oneIn(2)) {
+            side.drop(span.first(), span.end());
+        } else {
+            side.store().apply(new Batch().dropRange(span.from(), span.to()));
+            Arrays.fill(side.versions, span.first(), span.end(), 0);
+        }
         if (merges()) {
             run.idle(Duration.ofSeconds(10));
         } else {

@@ -157,6 +157,8 @@ final class ErrorDrill {
             run.idle(Duration.ofSeconds(1));
             side.assertHolds(side.files.afterCrash(CrashState.syncedOnly()), side.versions);
             IntStream.range(0, 3).forEach(i -> side.putAll(400));
+            String health = side.store().health().describe();
+            assertTrue(health.contains("unable to create a thread"), health);
             SimulatedDirectory target = new SimulatedDirectory();
             Simulation.join(StoreInternals.checkpointAsync(
                     side.store(), run.host.access(target), CheckpointOptions.defaults()));

@@ -8,6 +8,8 @@ import io.stave.Stats;
 import io.stave.WriteOptions;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
@@ -36,6 +38,9 @@ final class ExpiryDrill {
                     .filter(expiry -> expiry == Long.MAX_VALUE)
                     .count();
             long start = run.millis();
+            Map<String, Integer> sweeps = new TreeMap<>();
+            side.process().onOpen = name ->
+                    sweeps.merge(name, Thread.currentThread().getName().equals("stave-merge") ? 1 : 0, Integer::sum);
             for (int i = 0; i < 8; i++) {
                 run.idle(Duration.ofSeconds(5));
                 Stats stats = side.store().peekStats();
@@ -57,6 +62,9 @@ final class ExpiryDrill {
             Stats stats = side.store().peekStats();
             run.ledger.make(Check.SWEEP, () -> {
                 assertEquals(lasting, stats.keys());
+                // A sealed segment is read for each sixteenth, and an unsealed one once per second.
+                sweeps.forEach((name, count) ->
+                        assertTrue(merges || count <= (name.endsWith(".hint") ? 18 : 30), sweeps::toString));
                 assertEquals(side.liveBlobs(side.files), Disks.list(side.files, ".blob"));
                 long live = stats.space().liveBytes();
                 assertTrue(

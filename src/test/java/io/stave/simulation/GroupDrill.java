@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static io.stave.simulation.SideStore.SYNC;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -7,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Batch;
-import io.stave.Durability;
 import io.stave.Overflow;
 import io.stave.Stats;
 import io.stave.Stave;
@@ -15,7 +15,6 @@ import io.stave.StoreBusyException;
 import io.stave.StoreClosedException;
 import io.stave.StoreFailedException;
 import io.stave.StoreIOException;
-import io.stave.WriteOptions;
 import io.stave.engine.io.Fault;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,13 +24,13 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /** Several threads write at once. Their writes share groups, and must not notice. */
 final class GroupDrill {
 
     private static final int KEYS = 16;
     private static final int ASYNC_BYTES = 64 << 10;
-    private static final WriteOptions SYNC = WriteOptions.defaults().durability(Durability.SYNC);
 
     private final Simulation run;
     private final Dice dice;
@@ -65,17 +64,10 @@ final class GroupDrill {
                             drill::failAppend,
                             drill::keepOrder,
                             drill::dependOnTwoGroups,
-                            drill::writeInCallback));
+                            drill::writeInCallback,
+                            drill::releaseLate,
+                            drill::closeInCallback));
         }
-    }
-
-    private void slowDownFsyncs(Duration time) {
-        side.process().beforeSegmentSync = () -> run.scheduler.sleep(time.toNanos());
-    }
-
-    private CompletableFuture<Long> putAsync(int key, int length, WriteOptions how) {
-        byte[] value = side.value(length);
-        return store.putAsync(side.keys.key(key), value, how).thenApply(version -> side.wrote(key, version, value));
     }
 
     /** A reader that has seen one write of a batch sees all others (I5). */
@@ -106,7 +98,7 @@ final class GroupDrill {
     private void shareFsyncs() {
         int threads = 4 + dice.below(5);
         int puts = 25;
-        slowDownFsyncs(Duration.ofMillis(2));
+        side.slowDownFsyncs(Duration.ofMillis(2));
         Stats before = store.stats();
         List<CompletableFuture<?>> writers = IntStream.range(0, threads)
                 .<CompletableFuture<?>>mapToObj(key -> run.scheduler.start(
@@ -130,15 +122,15 @@ final class GroupDrill {
      * Blocked puts go in order, so that short ones cannot starve a long one. Only one that must not block overtakes.
      */
     private void awaitRoom() {
-        slowDownFsyncs(Duration.ofSeconds(1));
-        List<CompletableFuture<?>> pending = new ArrayList<>(List.of(putAsync(0, ASYNC_BYTES / 2, SYNC)));
+        side.slowDownFsyncs(Duration.ofSeconds(1));
+        List<CompletableFuture<?>> pending = new ArrayList<>(List.of(side.putAsync(0, ASYNC_BYTES / 2, SYNC)));
         for (int key = 1; key <= 3; key++) {
             int own = key;
             pending.add(run.scheduler.start(
-                    () -> Simulation.join(putAsync(own, own == 1 ? ASYNC_BYTES - 5_000 : 100, SYNC))));
+                    () -> Simulation.join(side.putAsync(own, own == 1 ? ASYNC_BYTES - 5_000 : 100, SYNC))));
             run.idle(Duration.ofMillis(100));
         }
-        pending.add(putAsync(4, 100, SYNC.overflow(Overflow.REFUSE)));
+        pending.add(side.putAsync(4, 100, SYNC.overflow(Overflow.REFUSE)));
         long from = run.millis();
         pending.forEach(Simulation::join);
         assertTrue(run.millis() - from < 2_900, "a put waits although it fits");
@@ -150,9 +142,9 @@ final class GroupDrill {
     /** A close or a failed fsync ends the wait for room. */
     private void endWhileBlocked() {
         boolean closes = run.either(dice);
-        slowDownFsyncs(Duration.ofSeconds(5));
-        CompletableFuture<Long> first = putAsync(0, ASYNC_BYTES, SYNC);
-        CompletableFuture<?> blocked = run.scheduler.start(() -> putAsync(1, 100, SYNC));
+        side.slowDownFsyncs(Duration.ofSeconds(5));
+        CompletableFuture<Long> first = side.putAsync(0, ASYNC_BYTES, SYNC);
+        CompletableFuture<?> blocked = run.scheduler.start(() -> side.putAsync(1, 100, SYNC));
         run.idle(Duration.ofMillis(100));
         long from = run.millis();
         if (closes) {
@@ -173,8 +165,8 @@ final class GroupDrill {
 
     /** A writer that is interrupted while another commits its group learns the outcome, and keeps its flag (I13). */
     private void interrupt() {
-        slowDownFsyncs(Duration.ofSeconds(1));
-        CompletableFuture<?> first = putAsync(0, 10, SYNC);
+        side.slowDownFsyncs(Duration.ofSeconds(1));
+        CompletableFuture<?> first = side.putAsync(0, 10, SYNC);
         run.idle(Duration.ofMillis(100));
         Thread.currentThread().interrupt();
         side.put(1, new byte[1], SYNC);
@@ -204,7 +196,7 @@ final class GroupDrill {
     private void keepOrder() {
         side.options = side.options.asyncBytes(16 << 20);
         side.reopen();
-        slowDownFsyncs(Duration.ofMillis(100));
+        side.slowDownFsyncs(Duration.ofMillis(100));
         List<CompletableFuture<?>> pending = new ArrayList<>();
         for (int i = 0; i < 8; i++) {
             int key = dice.below(2);
@@ -226,11 +218,11 @@ final class GroupDrill {
 
     /** A condition that fails because of a pending write returns only when that is durable (I2). */
     private void dependOnTwoGroups() {
-        slowDownFsyncs(Duration.ofSeconds(1));
+        side.slowDownFsyncs(Duration.ofSeconds(1));
         for (boolean newerFails : List.of(true, false)) {
-            CompletableFuture<Long> older = putAsync(0, 10, SYNC);
+            CompletableFuture<Long> older = side.putAsync(0, 10, SYNC);
             run.idle(Duration.ofMillis(100));
-            CompletableFuture<Long> newer = putAsync(1, 10, SYNC);
+            CompletableFuture<Long> newer = side.putAsync(1, 10, SYNC);
             long pending = LongStream.of(side.versions).max().orElseThrow() + 1;
             Batch batch = newerFails
                     ? new Batch().require(side.keys.key(0), pending).require(side.keys.key(1), 1)
@@ -244,12 +236,35 @@ final class GroupDrill {
 
     /** A callback runs on the thread that makes room, so it cannot wait for room. */
     private void writeInCallback() {
-        slowDownFsyncs(Duration.ofSeconds(1));
-        Simulation.join(putAsync(0, 10, SYNC).thenRun(() -> {
-            var unused = putAsync(1, ASYNC_BYTES, SYNC);
-            assertThrows(StoreBusyException.class, () -> putAsync(2, 100, SYNC));
+        side.slowDownFsyncs(Duration.ofSeconds(1));
+        Simulation.join(side.putAsync(0, 10, SYNC).thenRun(() -> {
+            var unused = side.putAsync(1, ASYNC_BYTES, SYNC);
+            assertThrows(StoreBusyException.class, () -> side.putAsync(2, 100, SYNC));
         }));
         run.idle(Duration.ofSeconds(3));
+        side.check();
+    }
+
+    /** Room is made only when a slow callback has returned. A put that fills it exactly is accepted. */
+    private void releaseLate() {
+        side.slowDownFsyncs(Duration.ofMillis(100));
+        CompletableFuture<?> slow = side.putAsync(0, 10, SYNC)
+                .thenRun(() -> run.scheduler.sleep(Duration.ofSeconds(2).toNanos()));
+        run.idle(Duration.ofMillis(500));
+        CompletableFuture<?> half = side.putAsync(1, ASYNC_BYTES / 2 - side.recordLength(1, 0), SYNC);
+        CompletableFuture<?> rest =
+                side.putAsync(2, ASYNC_BYTES / 2 - side.recordLength(2, 0), SYNC.overflow(Overflow.REFUSE));
+        Stream.of(side.putAsync(3, 10, SYNC), slow, half, rest).forEach(Simulation::join);
+        side.check();
+    }
+
+    /** It cannot wait for its own thread. */
+    private void closeInCallback() {
+        side.slowDownFsyncs(Duration.ofMillis(100));
+        long from = run.millis();
+        Simulation.join(side.putAsync(0, 10, SYNC).thenRun(store::close));
+        side.reopen();
+        assertTrue(run.millis() - from < 3_000 && run.warnings.isEmpty(), run.warnings::toString);
         side.check();
     }
 }

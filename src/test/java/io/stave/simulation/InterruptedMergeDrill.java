@@ -97,7 +97,7 @@ final class InterruptedMergeDrill {
     private void cutPower() {
         SimulatedDirectory files = before;
         for (int open = 0; open < 2 && (open == 0 || dice.oneIn(2)); open++) {
-            files = files.afterCrash(CrashState.everything());
+            files = Disks.copy(files);
             ProcessDirectory process = run.host.access(files);
             if (open > 0) {
                 process.dieSoon(dice, 60);
@@ -125,7 +125,7 @@ final class InterruptedMergeDrill {
         SimulatedDirectory files = side.copy();
         boolean hasList = before.has("MERGED") && dice.oneIn(2);
         if (hasList) {
-            files.damage("MERGED", Disks.read(before, "MERGED"));
+            Disks.copy(before, files, "MERGED");
         } else {
             Disks.delete(files, "MERGED");
         }
@@ -179,10 +179,10 @@ final class InterruptedMergeDrill {
 
     private void copy(SimulatedDirectory from, SimulatedDirectory to, String segment) {
         run.log("add " + segment);
-        to.damage(segment, Disks.read(from, segment));
+        Disks.copy(from, to, segment);
         String hint = DamagedFiles.hint(segment);
         if (from.has(hint)) {
-            to.damage(hint, Disks.read(from, hint));
+            Disks.copy(from, to, hint);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -10,6 +11,7 @@ import io.stave.BlobUpload;
 import io.stave.CheckpointOptions;
 import io.stave.CorruptionException;
 import io.stave.MergeReport;
+import io.stave.Snapshot;
 import io.stave.Stave;
 import io.stave.engine.backup.SimulatedRestore;
 import io.stave.engine.format.segment.SegmentHeader;
@@ -28,7 +30,6 @@ import java.util.stream.Stream;
 final class LeftoverDrill {
 
     private static final int KEYS = 12;
-    private static final int BLOB_LENGTH = SideStore.BLOB_THRESHOLD + 1;
 
     private final Simulation run;
     private final Dice dice;
@@ -56,7 +57,9 @@ final class LeftoverDrill {
                             drill::inputOfDamagedOutput,
                             drill::undeletedInput,
                             drill::fullDisk,
-                            drill::segmentOfALaterCopy));
+                            drill::segmentOfALaterCopy,
+                            drill::mergedInheritance,
+                            drill::unfinishedDrop));
         }
     }
 
@@ -72,14 +75,14 @@ final class LeftoverDrill {
         SimulatedDirectory target = side.checkpoint();
         side.close();
         Stored record = side.newest(0);
-        side.files.flip(record.file(), record.end() - 1);
+        record.damageIn(side.files);
         side.open();
         assertTrue(health().contains(record.file()), this::health);
         assertTrue(side.files.has(record.blob()), "the blob is deleted");
         run.assertWarned("Skipping blob cleanup");
         side.checkpoint(run.host.access(target), CheckpointOptions.defaults().link(false));
         side.assertHolds(target, side.versions);
-        side.files.flip(record.file(), record.end() - 1);
+        record.damageIn(side.files);
         side.reopen();
         side.check();
     }
@@ -142,7 +145,7 @@ final class LeftoverDrill {
         side.putAll(400);
         side.store().openWriter(new byte[1]).write(ByteBuffer.allocate(4 * BLOB_LENGTH));
         side.kill();
-        side.files.damage(foreign, Disks.read(copy, foreign));
+        Disks.copy(copy, side.files, foreign);
         side.open();
         assertTrue(health().contains(foreign), this::health);
         assertEquals(List.of(foreign), Disks.list(side.files, ".blob"));
@@ -158,8 +161,7 @@ final class LeftoverDrill {
         side.open();
         SimulatedRestore.run(run.host.access(side.checkpoint()), run.host.access(restored));
         side.put(0, 10);
-        MergeReport report = side.store()
-                .merge(List.of(SegmentNames.parse(side.newest(1).file()).orElseThrow()));
+        MergeReport report = side.store().merge(List.of(side.newest(1).segmentId()));
         String output = SegmentNames.segment(report.outputs().get(0));
         side.close();
         side.open(restored).close();
@@ -188,7 +190,7 @@ final class LeftoverDrill {
                 .filter(name ->
                         !side.files.has(name) && side.records(before, name).size() > 5)
                 .toList();
-        inputs.forEach(name -> side.files.damage(name, Disks.read(before, name)));
+        inputs.forEach(name -> Disks.copy(before, side.files, name));
         return inputs;
     }
 
@@ -198,7 +200,7 @@ final class LeftoverDrill {
         boolean damaged = !dice.oneIn(3);
         if (damaged) {
             Stored record = side.newest(1);
-            side.files.flip(record.file(), record.end() - 1);
+            record.damageIn(side.files);
             assertThrows(CorruptionException.class, () -> side.read(side.store(), 1));
             run.idle(Duration.ofSeconds(5));
         }
@@ -241,5 +243,37 @@ final class LeftoverDrill {
         assertTrue(inputs.stream().noneMatch(side.files::has));
         side.check();
         side.files.capacity(Configuration.LARGE_VOLUME);
+    }
+
+    /**
+     * A restored store has merged all that it has inherited. Those inputs are garbage, not newer files of its source.
+     */
+    private void mergedInheritance() {
+        SimulatedDirectory checkpoint = side.checkpoint();
+        side.close();
+        side.files = new SimulatedDirectory();
+        SimulatedRestore.run(run.host.access(checkpoint), run.host.access(side.files));
+        side.open();
+        IntStream.range(0, KEYS).forEach(side::delete);
+        try (Snapshot unused = side.store().snapshot()) {
+            side.store().merge();
+            side.kill();
+        }
+        Disks.deleteIf(run.either(dice), side.files, "MERGED");
+        side.open();
+        side.check();
+        assertEquals(List.of(), Disks.list(side.files, ".seg"));
+    }
+
+    /** Only the log has its record (I18). */
+    private void unfinishedDrop() {
+        try (Snapshot unused = side.store().snapshot()) {
+            side.drop(0, 5);
+            side.kill();
+        }
+        for (int open = 0; open < 2; open++) {
+            side.reopen();
+            side.check();
+        }
     }
 }

@@ -21,7 +21,6 @@ import io.stave.engine.format.hint.HintReader;
 import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentLink;
-import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Fault;
 import io.stave.engine.io.SimulatedDirectory;
@@ -31,6 +30,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 
 /** The log fills its segments, makes writes durable in time, undoes a failed append, and gets over failed seals. */
 final class LogDrill implements StoreListener {
@@ -64,7 +64,8 @@ final class LogDrill implements StoreListener {
                             drill::undo,
                             drill::failSeals,
                             drill::loseFile,
-                            drill::useUpVersions));
+                            drill::useUpVersions,
+                            drill::failBackgroundFsync));
         }
     }
 
@@ -137,7 +138,7 @@ final class LogDrill implements StoreListener {
             side.seal();
             Stored record = side.newest(0);
             long length = Disks.manifest(side.files)
-                    .segment(SegmentNames.parse(record.file()).orElseThrow())
+                    .segment(record.segmentId())
                     .orElseThrow()
                     .length();
             assertEquals(length, Disks.read(side.files, record.file()).length);
@@ -300,5 +301,24 @@ final class LogDrill implements StoreListener {
             ceiling = reserved;
             side.kill();
         }
+    }
+
+    /** Whichever thread meets a failed fsync, the store stops (I8). */
+    private void failBackgroundFsync() {
+        side.open();
+        side.put(0, 10);
+        run.idle(Duration.ofSeconds(2));
+        String thread = run.either(dice) ? "stave-seal" : "stave-roll";
+        side.process().beforeSegmentSync = () -> {
+            if (Thread.currentThread().getName().equals(thread)) {
+                side.files.failAt(1, Fault.EIO.on(Fault.Call.FORCE));
+            }
+        };
+        side.failed = true;
+        assertThrows(StoreFailedException.class, () -> {
+            IntStream.range(0, 12).forEach(key -> side.put(key, 400));
+            run.idle(Duration.ofMillis(100));
+            side.put(0, 1);
+        });
     }
 }

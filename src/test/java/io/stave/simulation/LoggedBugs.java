@@ -43,13 +43,17 @@ final class LoggedBugs extends Handler implements AutoCloseable {
         }
     }
 
+    private boolean isInjected(@Nullable String message) {
+        return ErrorDrill.INJECTED.equals(message)
+                || (run.scheduler.refusedThreads > 0 && "unable to create a thread".equals(message));
+    }
+
     private boolean isBug(@Nullable Throwable thrown) {
         boolean expected = thrown instanceof IOException
                 || thrown instanceof UncheckedIOException
                 || thrown instanceof StaveException
                 || thrown instanceof BadHintException
-                || (thrown instanceof OutOfMemoryError
-                        && (run.scheduler.refusedThreads > 0 || ErrorDrill.INJECTED.equals(thrown.getMessage())));
+                || (thrown instanceof OutOfMemoryError && isInjected(thrown.getMessage()));
         return thrown != null && (!expected || isBug(thrown.getCause()));
     }
 

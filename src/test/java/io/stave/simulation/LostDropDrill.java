@@ -66,11 +66,9 @@ final class LostDropDrill {
         run.log("lose " + victim + ", with MANIFEST " + hasManifest + ", hint " + hasHint + ", file " + hasFile);
         SimulatedDirectory files = side.copy();
         files.flip(victim.file(), victim.record().offset());
-        Disks.delete(
-                files,
-                hasManifest ? "none" : "MANIFEST",
-                hasHint ? "none" : DamagedFiles.hint(victim.file()),
-                hasFile ? "none" : victim.file());
+        Disks.deleteIf(!hasManifest, files, "MANIFEST");
+        Disks.deleteIf(!hasHint, files, DamagedFiles.hint(victim.file()));
+        Disks.deleteIf(!hasFile, files, victim.file());
         List<String> foreseen = repairer.dryRun(files).mayHaveHeldDrops();
         RepairPlan plan = repairer.repair(files);
         assertEquals(suspect ? List.of(victim.file()) : List.of(), plan.mayHaveHeldDrops());

@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -53,7 +54,7 @@ final class MendDrill {
         store.open();
         store.putBatch(0, 4, LENGTH);
         IntStream.range(4, BLOB_KEY).forEach(key -> store.put(key, LENGTH));
-        store.put(BLOB_KEY, SideStore.BLOB_THRESHOLD + 1);
+        store.put(BLOB_KEY, BLOB_LENGTH);
         store.seal();
         return store.checkpoint();
     }
@@ -188,7 +189,7 @@ final class MendDrill {
                 SimulatedDirectory offered = Disks.copy(newest);
                 Disks.delete(files, record.file(), DamagedFiles.hint(record.file()));
                 if (copyIsDamaged) {
-                    offered.flip(record.file(), record.end() - 1);
+                    record.damageIn(offered);
                 }
                 RepairPlan plan = repairer.repair(files, offered);
                 checkAdded(plan, record.file(), key != 15, hasList, copyIsDamaged);

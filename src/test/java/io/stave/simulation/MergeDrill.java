@@ -231,11 +231,14 @@ final class MergeDrill implements StoreListener {
             }
             many.seal();
             boolean all = dice.oneIn(2);
+            List<String> reads = new ArrayList<>();
+            many.process().onRead = name -> reads.add(name.substring(name.indexOf('.') + 1));
             MergeReport report = many.store()
                     .merge(many.store().stats().segments().stream()
                             .map(SegmentStats::id)
                             .filter(id -> all || !older.contains(id) || id % 2 == 0)
                             .toList());
+            boolean inBatches = reads.indexOf("seg") < reads.lastIndexOf("hint");
             many.check();
             Stats stats = many.store().stats();
             many.reopen();
@@ -246,6 +249,7 @@ final class MergeDrill implements StoreListener {
                 assertEquals(
                         stats.space().liveBytes(), many.store().stats().space().liveBytes());
                 assertEquals(all, report.tombstonesKept() == 0, report::toString);
+                assertTrue(inBatches || !all, "the heap holds the entries of all inputs at once");
             });
             many.apply(IntStream.range(0, 100).map(i -> 9 * i).boxed().toList(), Map.of());
             many.seal();

@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -99,7 +100,7 @@ final class MixUpDrill {
     private void addSegmentOfFork() {
         SimulatedDirectory other = Disks.copy(earlier);
         try (Stave store = side.open(other)) {
-            IntStream.range(0, 8).forEach(i -> store.put(new byte[1], new byte[SideStore.BLOB_THRESHOLD + 1]));
+            IntStream.range(0, 8).forEach(i -> store.put(new byte[1], new byte[BLOB_LENGTH]));
             StoreInternals.checkpoint(store, run.host.access(new SimulatedDirectory()));
             store.put(new byte[1], new byte[1]);
         }
@@ -168,13 +169,13 @@ final class MixUpDrill {
     /** The blob of a lost record goes to the quarantine, and that of an unfinished upload stays. */
     private void leaveBlobs() {
         side.open();
-        side.put(0, SideStore.BLOB_THRESHOLD + 1);
-        side.put(1, SideStore.BLOB_THRESHOLD + 1);
+        side.put(0, BLOB_LENGTH);
+        side.put(1, BLOB_LENGTH);
         side.store().beginUpload(new byte[1]).close();
         side.close();
         Stored victim = side.newest(0);
         SimulatedDirectory files = side.copy();
-        files.flip(victim.file(), victim.end() - 1);
+        victim.damageIn(files);
         repairer.repair(files);
         assertEquals(List.of(victim.blob()), Disks.list(files.subdirectory("quarantine"), ".blob"));
         assertEquals(2, Disks.list(files, ".blob").size());

@@ -134,10 +134,28 @@ enum Operation {
     SCRUB_DRILL(2, ScrubDrill::run),
     COMPRESSION_DRILL(2, CompressionDrill::run),
     ERROR_DRILL(3, ErrorDrill::run),
-    SUPPLY_DRILL(3, SupplyDrill::run);
+    SUPPLY_DRILL(3, SupplyDrill::run),
+    FOOTPRINT_DRILL(1, FootprintDrill::run),
+    COMMIT_POINT_DRILL(3, CommitPointDrill::run),
+    QUOTA_DRILL(2, QuotaDrill::run),
+    READER_DRILL(3, ReaderDrill::run),
+    LOCK_DRILL(1, LockDrill::run),
+    FORGED_SEGMENT_DRILL(2, ForgedSegmentDrill::run),
+    ISOLATION_DRILL(3, IsolationDrill::run),
+    STACK_DRILL(1, StackDrill::run),
+    TOMBSTONE_DRILL(2, TombstoneDrill::run),
+    ACCOUNTING_DRILL(2, AccountingDrill::run),
+    REBUILD_DRILL(3, RebuildDrill::run),
+    GAP_DRILL(3, GapDrill::run),
+    INSPECTION_DRILL(2, InspectionDrill::run);
 
     /** Each of these is a run of its own. They are listed in rounds, as often as their weight says. */
-    static final List<Operation> DRILLS = IntStream.range(0, REPAIR_DRILL.weight)
+    static final List<Operation> DRILLS = IntStream.range(
+                    0,
+                    Stream.of(values())
+                            .mapToInt(operation -> operation.weight)
+                            .max()
+                            .orElseThrow())
             .boxed()
             .flatMap(round -> Stream.of(values()).filter(drill -> drill.isDrill() && drill.weight > round))
             .toList();
@@ -202,7 +220,8 @@ enum Operation {
             case KEEP_SCANNING, COMMANDS -> configuration.expiringPercent() == 0;
             case OPERATOR -> Operator.suits(configuration);
             case LOSE_CACHES, SHORT_PROCESS -> configuration.savesImage();
-            case INTERVAL, WRITE_DRILL, GROUP_DRILL, PACE_DRILL, LOG_DRILL -> configuration.stallRate() == 0;
+            case INTERVAL, WRITE_DRILL, GROUP_DRILL, PACE_DRILL, LOG_DRILL, QUOTA_DRILL, LOCK_DRILL, ISOLATION_DRILL ->
+                configuration.stallRate() == 0;
             case MANY_CHECKPOINTS -> configuration.keys() <= 40 && configuration.valueLength() <= 600;
             case FOLLOW -> configuration.keepsChanges();
             default -> true;

@@ -8,9 +8,7 @@ import io.stave.MergePolicy;
 import io.stave.SegmentStats;
 import io.stave.Stats;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.LocalTime;
-import java.time.ZoneId;
 import java.util.List;
 import java.util.stream.IntStream;
 
@@ -123,7 +121,7 @@ final class PolicyDrill {
     private void window() {
         makeGarbage(150);
         run.scheduler.shiftClock(Duration.ofHours(dice.of(0, 12)).toMillis());
-        LocalTime now = LocalTime.ofInstant(Instant.ofEpochMilli(run.millis()), ZoneId.systemDefault());
+        LocalTime now = run.timeOfDay();
         boolean isOpen = dice.oneIn(3);
         LocalTime from = now.plusSeconds(isOpen ? -10 : 30);
         side.options = side.options.mergePolicy(

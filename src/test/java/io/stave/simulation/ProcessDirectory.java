@@ -2,7 +2,9 @@ package io.stave.simulation;
 
 import io.stave.engine.io.Fault.Call;
 import io.stave.engine.io.ForceFailedException;
+import io.stave.engine.io.LockLostException;
 import io.stave.engine.io.Mapping;
+import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.SharedSync;
 import io.stave.engine.io.SimulatedDirectory;
@@ -15,6 +17,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
@@ -23,6 +26,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** One process's access to a simulated disk. Each call takes time, and the process can die before any of them. */
@@ -45,12 +49,27 @@ final class ProcessDirectory implements StoreDirectory {
     /** Receives the name of the file of each read. */
     Consumer<String> onRead = name -> {};
 
+    /** The same for each open of a file for reading. */
+    Consumer<String> onOpen = name -> {};
+
+    /** Runs after each rename and deletion. */
+    Runnable onNameChange = () -> {};
+
     /** Lets a drill count or delay the fsyncs of segments. */
     Runnable beforeSegmentSync = () -> {};
 
     // These select the files for which such a call fails.
     Predicate<String> refusesToCreate = name -> false;
     Predicate<String> refusesToDelete = name -> false;
+
+    /** The same for a write, which then exceeds a quota: the disk still reports free space. */
+    Predicate<String> refusesToWrite = name -> false;
+
+    @Nullable
+    String identity;
+
+    /** Whether another process has taken the lock. */
+    boolean lockLost;
 
     /** Null for the disk that the run's configuration describes. */
     @Nullable
@@ -61,6 +80,7 @@ final class ProcessDirectory implements StoreDirectory {
     private final Map<Object, String> open = new IdentityHashMap<>();
     private final SharedSync namesSync = new SharedSync(this::syncNames); // as in a real directory
     private long callsLeft = Long.MAX_VALUE;
+    private int loans;
     private long callsUntilError;
     private int commitsLeft;
     private long callsAfterCommit;
@@ -86,6 +106,7 @@ final class ProcessDirectory implements StoreDirectory {
     }
 
     private void changed(String name) {
+        onNameChange.run();
         if ((name.equals("MANIFEST") || name.equals("MERGED") || name.endsWith(".seg")) && --root.commitsLeft == 0) {
             root.dieAfter(root.callsAfterCommit);
         }
@@ -116,7 +137,9 @@ final class ProcessDirectory implements StoreDirectory {
 
     /** The files, mappings, memory and locks that the process holds. */
     List<String> held() {
-        return open.values().stream().sorted().toList();
+        return Stream.concat(open.values().stream(), Collections.nCopies(loans, "a borrowed value").stream())
+                .sorted()
+                .toList();
     }
 
     private void enter(Call call, String name, long position) throws IOException {
@@ -146,6 +169,18 @@ final class ProcessDirectory implements StoreDirectory {
     @Override
     public Path path() {
         return disk.path();
+    }
+
+    @Override
+    public @Nullable String identity() {
+        return identity;
+    }
+
+    @Override
+    public void confirmLock() throws LockLostException {
+        if (lockLost) {
+            throw new LockLostException(path(), "another process has taken it");
+        }
     }
 
     @Override
@@ -208,6 +243,7 @@ final class ProcessDirectory implements StoreDirectory {
     @Override
     public ReadableFile open(String name) throws IOException {
         enter(Call.OPEN, name, 0);
+        onOpen.accept(name);
         failIf(unreadable.contains(name), name);
         return hold(new Input(disk.open(name)), name);
     }
@@ -230,6 +266,7 @@ final class ProcessDirectory implements StoreDirectory {
     @Override
     public boolean delete(String name) throws IOException {
         enter(Call.DELETE, name, 0);
+        confirmLock();
         failIf(refusesToDelete.test(name), name);
         boolean deleted = disk.delete(name);
         hardware.linked(disk, name, null);
@@ -321,6 +358,9 @@ final class ProcessDirectory implements StoreDirectory {
         @Override
         public void write(ByteBuffer source, long position) throws IOException {
             enter(Call.WRITE, name(), position);
+            if (refusesToWrite.test(name())) {
+                throw new NoSpaceException(name(), "Disk quota exceeded");
+            }
             // It names the real process and host, on whose lengths the free space must not depend.
             file.write(name().equals(StoreFiles.OWNER) ? anonymous(source) : source, position);
             hardware.grown(ProcessDirectory.this);
@@ -438,11 +478,13 @@ final class ProcessDirectory implements StoreDirectory {
 
         @Override
         public ByteBuffer lend(int offset, int length) {
+            loans++;
             return mapping.lend(offset, length);
         }
 
         @Override
         public void endLoan() {
+            loans--;
             mapping.endLoan();
         }
 

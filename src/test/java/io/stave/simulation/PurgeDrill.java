@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -8,6 +9,7 @@ import io.stave.Batch;
 import io.stave.ChangesLostException;
 import io.stave.MergePlan;
 import io.stave.MergePolicy;
+import io.stave.MergeReport;
 import io.stave.Snapshot;
 import io.stave.Stats;
 import io.stave.Stave;
@@ -53,7 +55,8 @@ final class PurgeDrill {
                             drill::failing,
                             drill::dropRewritten,
                             drill::giveUpDeletes,
-                            drill::dropBehindSnapshots));
+                            drill::dropBehindSnapshots,
+                            drill::countTombstones));
             side.check();
             side.reopen();
             side.check();
@@ -153,7 +156,7 @@ final class PurgeDrill {
         side.options = side.options.keepChanges(Duration.ofDays(dice.of(0, 1)));
         side.open();
         side.putBatch(0, 60, 20);
-        side.put(3, SideStore.BLOB_THRESHOLD + 1);
+        side.put(3, BLOB_LENGTH);
         side.seal();
         Map<Snapshot, long[]> snapshots = new LinkedHashMap<>();
         for (int i = 0; i < 8; i++) {
@@ -287,5 +290,21 @@ final class PurgeDrill {
             side.assertHolds(between, seen);
             assertEquals(1, stats().unfinishedDrops());
         }
+    }
+
+    /** A merge that finishes a drop reports less as reclaimed by the tombstones that it writes for that. */
+    private void countTombstones() {
+        side.options = side.options.keepChanges(Duration.ofDays(1)).snapshotBytes(64 << 10);
+        side.settings = side.settings.withDropStepKeys(2048);
+        side.open();
+        side.putBatch(0, 100, 10);
+        side.seal();
+        try (Snapshot unused = side.store().snapshot()) {
+            side.drop(0, 100);
+            run.idle(Duration.ofMillis(1_100));
+        }
+        Stats before = side.store().peekStats();
+        MergeReport report = side.store().merge();
+        assertEquals(before.space().diskBytes() - stats().space().diskBytes(), report.bytesReclaimed(), 250);
     }
 }

@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -15,7 +16,6 @@ import io.stave.engine.common.Delays;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.SegmentNames;
-import io.stave.engine.io.CrashState;
 import io.stave.engine.io.FileHeader;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.repair.RepairPlan;
@@ -30,7 +30,9 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
@@ -106,6 +108,11 @@ final class RecoveryDrill {
     /** Returns the report, after checking the values, the progress and the files that are left. */
     private RecoveryReport open(SimulatedDirectory files, List<String> strays) {
         progress.clear();
+        long bytes = Disks.manifest(files).segments().stream()
+                .mapToLong(segment -> segment.isSealed()
+                        ? segment.length()
+                        : Disks.read(files, SegmentNames.segment(segment.id())).length)
+                .sum();
         RecoveryReport report;
         try (Stave store = side.open(files)) {
             side.assertHolds(store, side.versions);
@@ -117,7 +124,7 @@ final class RecoveryDrill {
         }
         assertEquals(!killed, report.clean());
         assertFalse(report.created());
-        checkProgress();
+        checkProgress(bytes);
         assertEquals(List.of(), new RepairReport(run).dryRun(files).hints(), "damaged hints stay");
         for (ListedSegment segment : Disks.manifest(files).segments()) {
             long length = Disks.read(files, SegmentNames.segment(segment.id())).length;
@@ -132,8 +139,11 @@ final class RecoveryDrill {
         return report;
     }
 
-    /** The phases come in order, and each ends at its total. */
-    private void checkProgress() {
+    /** The phases come in order, and each ends at its total. That of the load is the length of the segments. */
+    private void checkProgress(long bytes) {
+        progress.stream()
+                .filter(call -> call[0] == 1)
+                .forEach(call -> assertEquals(bytes, call[2], "the bytes to load"));
         assertEquals(
                 List.of(0L, 1L, 2L),
                 progress.stream().map(call -> call[0]).distinct().toList());
@@ -182,10 +192,11 @@ final class RecoveryDrill {
         if (tables.isEmpty()) {
             assertEquals(hints.size(), report.segmentsFromHints());
             assertEquals(missing + damaged.size() + logged, report.segmentsScanned(), killed ? 1 : 0);
-            assertTrue(report.hintsRejected().stream()
-                    .map(RecoveryReport.RejectedHint::fileName)
-                    .toList()
-                    .containsAll(damaged));
+            assertEquals(
+                    Set.copyOf(damaged),
+                    report.hintsRejected().stream()
+                            .map(RecoveryReport.RejectedHint::fileName)
+                            .collect(Collectors.toSet()));
             assertEquals(report.segmentsScanned() > 0, report.bytesScanned() > 0);
             long live =
                     LongStream.of(side.versions).filter(version -> version > 0).count();
@@ -231,7 +242,7 @@ final class RecoveryDrill {
                 .filter(name -> name.matches(".*[.](seg|blob)") && !files.has(name) && dice.oneIn(2))
                 .toList();
         run.log("put back " + added);
-        added.forEach(name -> files.damage(name, Disks.read(earlier, name)));
+        added.forEach(name -> Disks.copy(earlier, files, name));
         files.damage("MANIFEST.tmp", new byte[10]);
         files.damage("notes.txt", new byte[10]);
         files.damage("KEYDIR", new byte[10]);
@@ -261,7 +272,7 @@ final class RecoveryDrill {
         run.log("copy an earlier state over the store");
         for (String name : Disks.list(earlier, "")) {
             if (name.equals("MANIFEST") || (!files.has(name) && name.matches(".*[.](seg|hint|blob)"))) {
-                files.damage(name, Disks.read(earlier, name));
+                Disks.copy(earlier, files, name);
             }
         }
         List<String> newer = Disks.list(files, ".seg").stream()
@@ -298,7 +309,7 @@ final class RecoveryDrill {
 
     /** A copy of the store has gone another way. Its segment is refused or kept, since it may be the only one. */
     private void addFilesOfACopy(SimulatedDirectory files) {
-        SimulatedDirectory other = earlier.afterCrash(CrashState.everything());
+        SimulatedDirectory other = Disks.copy(earlier);
         try (Stave store = side.open(other)) {
             IntStream.range(0, dice.of(1, 40)).forEach(i -> store.put(side.keys.key(0), new byte[300]));
         }
@@ -306,7 +317,7 @@ final class RecoveryDrill {
                 .filter(name -> !files.has(name) && !earlier.has(name))
                 .toList();
         run.log("add " + added + " of a diverged copy");
-        added.forEach(name -> files.damage(name, Disks.read(other, name)));
+        added.forEach(name -> Disks.copy(other, files, name));
         try (Stave store = side.open(files)) {
             side.assertHolds(store, side.versions);
             assertEquals(!added.isEmpty(), store.health().describe().contains("not part of the store"));
@@ -322,13 +333,13 @@ final class RecoveryDrill {
         for (int i = 0; i < 2; i++) {
             ProcessDirectory process = run.host.access(later);
             try (Stave store = Engine.open(process, side.options, side.settings)) {
-                store.put(new byte[1], new byte[SideStore.BLOB_THRESHOLD + 1]);
+                store.put(new byte[1], new byte[BLOB_LENGTH]);
             }
         }
         List<String> blobs = Disks.list(later, ".blob");
         String newest = blobs.get(blobs.size() - 1);
         run.log("add " + newest + " from a later state");
-        files.damage(newest, Disks.read(later, newest));
+        Disks.copy(later, files, newest);
         assertRefused(files, "MANIFEST");
     }
 

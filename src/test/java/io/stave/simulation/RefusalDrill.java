@@ -1,8 +1,11 @@
 package io.stave.simulation;
 
+import static io.stave.simulation.SideStore.BLOB_LENGTH;
+import static io.stave.simulation.SideStore.SYNC;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.Batch;
 import io.stave.CorruptionException;
 import io.stave.SegmentStats;
 import io.stave.Stave;
@@ -11,7 +14,6 @@ import io.stave.engine.backup.SimulatedRestore;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
-import io.stave.engine.io.CrashState;
 import io.stave.engine.io.FileHeader;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.simulation.DamagedFiles.Stored;
@@ -44,7 +46,7 @@ final class RefusalDrill {
             side.settings = side.settings.withImageKeys(dice.oneIn(4) ? 2 : side.settings.imageKeys());
             side.open();
             side.putAll(300);
-            side.put(0, SideStore.BLOB_THRESHOLD + 1);
+            side.put(0, BLOB_LENGTH);
             drill.checkpoint = side.checkpoint();
             side.work(30);
             side.put(1, 100);
@@ -60,7 +62,9 @@ final class RefusalDrill {
                     drill::copyCheckpointOver,
                     drill::addLaterSegment,
                     drill::putBackManifest,
-                    drill::loseSyncedBytes);
+                    drill::loseSyncedBytes,
+                    drill::hideMergedDelete,
+                    drill::lowerCeiling);
             cases.forEach(one -> run.ledger.make(Check.EXACT_RECOVERY, one));
         }
     }
@@ -73,9 +77,7 @@ final class RefusalDrill {
     private void loseManifest() {
         for (String kept : List.of(".seg", ".hint", ".blob", "CHECKPOINT")) {
             SimulatedDirectory files = new SimulatedDirectory();
-            Disks.list(checkpoint, kept).stream()
-                    .limit(1)
-                    .forEach(name -> files.damage(name, Disks.read(checkpoint, name)));
+            Disks.list(checkpoint, kept).stream().limit(1).forEach(name -> Disks.copy(checkpoint, files, name));
             if (!Disks.list(files, "").isEmpty()) {
                 CorruptionException refusal = refusal(files);
                 assertEquals("MANIFEST", refusal.file());
@@ -121,7 +123,7 @@ final class RefusalDrill {
 
     private void copyCheckpointOver() {
         SimulatedDirectory files = side.copy();
-        Disks.list(checkpoint, "").forEach(name -> files.damage(name, Disks.read(checkpoint, name)));
+        Disks.list(checkpoint, "").forEach(name -> Disks.copy(checkpoint, files, name));
         CorruptionException refusal = refusal(files);
         assertTrue(refusal.getMessage().contains("copied over this store"), refusal::getMessage);
     }
@@ -148,13 +150,13 @@ final class RefusalDrill {
             store.put(side.keys.key(2), new byte[10]);
             StoreInternals.checkpoint(run.lie.apply(store), run.host.access(new SimulatedDirectory()));
             run.idle(Duration.ofSeconds(2));
-            earlier = files.afterCrash(CrashState.everything());
+            earlier = Disks.copy(files);
             IntStream.range(0, 30).forEach(i -> store.put(side.keys.key(3), new byte[400]));
         }
         Disks.list(earlier, ".seg").stream()
                 .filter(name -> !files.has(name))
-                .forEach(name -> files.damage(name, Disks.read(earlier, name)));
-        files.damage("MANIFEST", Disks.read(earlier, "MANIFEST"));
+                .forEach(name -> Disks.copy(earlier, files, name));
+        Disks.copy(earlier, files, "MANIFEST");
         List<String> unlisted = Disks.list(files, ".seg").stream()
                 .filter(name -> !earlier.has(name))
                 .toList();
@@ -175,7 +177,7 @@ final class RefusalDrill {
             store.merge(sealed.stream()
                     .filter(id -> Disks.isSealed(files, SegmentNames.segment(id)))
                     .toList());
-            killed = files.afterCrash(CrashState.everything());
+            killed = Disks.copy(files);
         }
         ListedSegment log = Disks.manifest(killed).segments().stream()
                 .filter(one -> !one.isSealed())
@@ -187,5 +189,36 @@ final class RefusalDrill {
                 content, dice.among(side.records(killed, name).subList(0, KEYS)).offset(), content.length, (byte) 0);
         killed.damage(name, content);
         assertEquals(name, refusal(killed).file());
+    }
+
+    /**
+     * A merge has dropped the only write since the MANIFEST that is put back, a delete. MERGED still shows it (I16).
+     */
+    private void hideMergedDelete() {
+        SimulatedDirectory files = side.copy();
+        SimulatedDirectory earlier;
+        try (Stave store = side.open(files)) {
+            store.apply(new Batch().put(new byte[1], new byte[1]).put(new byte[2], new byte[1]));
+            StoreInternals.checkpoint(run.lie.apply(store), run.host.access(new SimulatedDirectory()));
+            run.idle(Duration.ofSeconds(2));
+            earlier = Disks.copy(files);
+            store.delete(new byte[1]);
+            store.merge();
+        }
+        Disks.addData(earlier, files);
+        Disks.copy(earlier, files, "MANIFEST");
+        assertEquals("MANIFEST", refusal(files).file());
+    }
+
+    /** The log has a version that the MANIFEST has not reserved, so that is stale (I3). A repair rebuilds it. */
+    private void lowerCeiling() {
+        try (SideStore fork = side.fork()) {
+            long version = fork.put(0, new byte[1], SYNC);
+            fork.kill();
+            Disks.editManifest(fork.files, manifest -> manifest.withSequenceCeiling(version - 1));
+            assertEquals("MANIFEST", refusal(fork.files).file());
+            String reason = new Repairer(run, side).repair(fork.files).rebuild().reason();
+            assertTrue(reason.contains("older than the versions"), reason);
+        }
     }
 }

@@ -9,9 +9,7 @@ import io.stave.Snapshot;
 import io.stave.StoreFullException;
 import io.stave.WriteOptions;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.LocalTime;
-import java.time.ZoneId;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -56,8 +54,7 @@ final class ReliefDrill {
 
     /** Its window is closed, or it asks for no merge. */
     private void openWithoutMerges() {
-        LocalTime later = LocalTime.ofInstant(Instant.ofEpochMilli(run.millis()), ZoneId.systemDefault())
-                .plusHours(5);
+        LocalTime later = run.timeOfDay().plusHours(5);
         open(dice.of(
                 PolicyDrill.LAX, MergePolicy.automatic().smallSegments(1000).within(later, later.plusHours(1))));
     }

@@ -10,9 +10,12 @@ import io.stave.SegmentStats;
 import io.stave.Snapshot;
 import io.stave.Stats;
 import io.stave.WriteOptions;
+import io.stave.engine.common.Delays;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.RecordKind;
+import io.stave.engine.io.FileHeader;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -58,6 +61,9 @@ final class ReopenDrill {
                 drill.compareStatistics(source);
                 drill.useDuringLoad(source < 2);
                 drill.expire();
+                if (source == 0) {
+                    drill.checkSkippedHints();
+                }
             });
         }
     }
@@ -163,5 +169,20 @@ final class ReopenDrill {
         run.idle(Duration.ofSeconds(5));
         assertEquals(
                 swept.space().expiredBytes(), side.store().peekStats().space().expiredBytes());
+    }
+
+    /** The hints that the image makes unnecessary are verified once the application has had time to start. */
+    private void checkSkippedHints() {
+        Delays usual = Delays.DEFAULT;
+        side.settings = side.settings.withDelays(usual);
+        side.seal();
+        run.idle(Duration.ofSeconds(30));
+        side.close();
+        String hint = Disks.list(side.files, ".hint").get(0);
+        side.files.flip(hint, FileHeader.LENGTH + 10);
+        byte[] damaged = Disks.read(side.files, hint);
+        side.open();
+        run.idle(Duration.ofNanos(usual.hintCheckNanos()).plusSeconds(10));
+        assertFalse(Arrays.equals(damaged, Disks.read(side.files, hint)), "a damaged hint stays");
     }
 }

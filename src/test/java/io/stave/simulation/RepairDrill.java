@@ -94,11 +94,7 @@ final class RepairDrill {
 
     private void diverge() {
         side.close();
-        try (SideStore copy = new SideStore(run, dice, KEYS)) {
-            copy.files = side.copy();
-            copy.options = side.options;
-            copy.blobs = side.blobs;
-            copy.open();
+        try (SideStore copy = side.fork()) {
             copy.work(60);
             diverged = copy.checkpoint();
         }

@@ -29,10 +29,13 @@ record Repairer(Simulation run, SideStore side) {
 
     /** The backups are given newest first. */
     RepairPlan repair(SimulatedDirectory files, SimulatedDirectory... backups) {
+        return repair(run.host.access(files), files, backups);
+    }
+
+    RepairPlan repair(ProcessDirectory process, SimulatedDirectory files, SimulatedDirectory... backups) {
         List<Generation> generations = Stream.of(backups)
                 .map(backup -> new Generation("a backup", run.host.access(backup)))
                 .toList();
-        ProcessDirectory process = run.host.access(files);
         try {
             RepairPlan plan = SimulatedRepair.run(
                     process, run.host.access(files.subdirectory("quarantine")), generations, planned -> {
@@ -60,7 +63,10 @@ record Repairer(Simulation run, SideStore side) {
     }
 
     RepairPlan dryRun(SimulatedDirectory files) {
-        ProcessDirectory process = run.host.access(files);
+        return dryRun(run.host.access(files));
+    }
+
+    RepairPlan dryRun(ProcessDirectory process) {
         try {
             RepairPlan plan = SimulatedRepair.plan(process);
             assertEquals(List.of(), process.held());

@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -48,7 +49,7 @@ final class RestoreDrill {
             RestoreDrill drill = new RestoreDrill(run, dice, side);
             side.open();
             side.putAll(300);
-            IntStream.range(0, 4).forEach(key -> side.put(key % 3, SideStore.BLOB_THRESHOLD + 1));
+            IntStream.range(0, 4).forEach(key -> side.put(key % 3, BLOB_LENGTH));
             run.ledger.make(
                     Check.GENERATION,
                     run.inTurn(
@@ -176,8 +177,8 @@ final class RestoreDrill {
         SimulatedDirectory intact = side.files;
         for (String name : List.of(
                 Disks.list(intact, ".seg").get(0), side.liveBlobs(intact).get(0))) {
-            side.files = intact.afterCrash(CrashState.everything());
-            SimulatedDirectory damaged = checkpoint.afterCrash(CrashState.everything());
+            side.files = Disks.copy(intact);
+            SimulatedDirectory damaged = Disks.copy(checkpoint);
             boolean deletes = run.either(dice);
             for (SimulatedDirectory files : List.of(side.files, damaged)) {
                 if (deletes) {

@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -47,7 +48,7 @@ final class SalvageDrill implements SalvagedRestore.Progress {
             side.options = side.options.segmentLength(16 << 10);
             side.open();
             side.putAll(300);
-            side.put(0, SideStore.BLOB_THRESHOLD + 1);
+            side.put(0, BLOB_LENGTH);
             side.seal();
             SimulatedDirectory backup = side.checkpoint();
             run.ledger.make(Check.MENDED, () -> {
@@ -121,7 +122,7 @@ final class SalvageDrill implements SalvagedRestore.Progress {
         SimulatedDirectory later = side.checkpoint();
         for (boolean hasManifest : List.of(true, false)) {
             SimulatedDirectory damaged = Disks.copy(backup);
-            damaged.flip(victim.file(), victim.end() - 1);
+            victim.damageIn(damaged);
             if (!hasManifest) {
                 damaged.flip("MANIFEST", 70);
             }

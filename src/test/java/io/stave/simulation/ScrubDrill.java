@@ -11,8 +11,8 @@ import io.stave.StoreListener;
 import io.stave.WriteOptions;
 import io.stave.engine.common.ScrubSettings;
 import io.stave.engine.format.manifest.ListedSegment;
-import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.Fault;
+import io.stave.engine.io.FileHeader;
 import io.stave.simulation.DamagedFiles.Stored;
 import java.time.Duration;
 import java.time.Instant;
@@ -35,6 +35,8 @@ final class ScrubDrill implements StoreListener {
 
     /** The files that the scrub has read, in order. */
     private final List<String> visited = new ArrayList<>();
+
+    private int reads;
 
     private ScrubDrill(Simulation run, Dice dice, SideStore side) {
         this.run = run;
@@ -61,7 +63,10 @@ final class ScrubDrill implements StoreListener {
                             drill::failReads,
                             drill::changeFiles,
                             drill::mendDeadDamage,
-                            drill::damageExpiredBlob));
+                            drill::damageExpiredBlob,
+                            drill::restartOften,
+                            drill::catchUp,
+                            drill::skipKnown));
         }
     }
 
@@ -70,8 +75,13 @@ final class ScrubDrill implements StoreListener {
         heard.add(damage.file());
     }
 
+    private static boolean isScrubbing(String name) {
+        return Thread.currentThread().getName().equals("stave-scrub") && name.matches(".*[.](seg|blob)");
+    }
+
     private void read(String name) {
-        boolean scrubs = Thread.currentThread().getName().equals("stave-scrub") && name.matches(".*[.](seg|blob)");
+        boolean scrubs = isScrubbing(name);
+        reads += scrubs ? 1 : 0;
         if (scrubs && (visited.isEmpty() || !visited.get(visited.size() - 1).equals(name))) {
             visited.add(name);
         }
@@ -123,7 +133,7 @@ final class ScrubDrill implements StoreListener {
         side.put(0, 10);
         side.store().setExpiry(side.keys.key(2), Instant.ofEpochMilli(run.millis() + 1_000));
         side.put(30, 10);
-        side.store().merge(List.of(SegmentNames.parse(side.newest(31).file()).orElseThrow()));
+        side.store().merge(List.of(side.newest(31).segmentId()));
         byte[] content = Disks.read(side.files, missing);
         Disks.delete(side.files, missing);
         run.idle(PERIOD);
@@ -152,7 +162,7 @@ final class ScrubDrill implements StoreListener {
             side.putBatch(10, 20, 50);
             side.store().sync();
             Stored victim = side.newest(12);
-            side.files.flip(victim.file(), victim.end() - 1);
+            victim.damageIn(side.files);
             assertThrows(CorruptionException.class, () -> side.read(side.store(), 12));
             run.idle(Duration.ofSeconds(5));
             assertTrue(side.store().health().describe().contains(victim.file()));
@@ -180,7 +190,7 @@ final class ScrubDrill implements StoreListener {
                         side.put(key, side.value(600), WriteOptions.defaults().timeToLive(Duration.ofSeconds(30))));
         side.seal();
         Stored victim = side.newest(1);
-        side.files.flip(victim.file(), victim.end() - 1);
+        victim.damageIn(side.files);
         Arrays.fill(side.versions, 0, 3, 0);
         run.idle(Duration.ofMinutes(1));
         assertEquals(List.of(), Disks.list(side.files, ".blob"));
@@ -188,5 +198,50 @@ final class ScrubDrill implements StoreListener {
         side.store().merge();
         assertEquals(List.of(), side.store().health().problems());
         side.check();
+    }
+
+    /** A close saves the exact position, so short processes read no more than a long one. */
+    private void restartOften() {
+        run.idle(PERIOD);
+        int ofOnePass = reads;
+        for (int i = 0; i < 20; i++) {
+            run.idle(PERIOD.dividedBy(20));
+            side.reopen();
+        }
+        assertEquals(2 * ofOnePass, reads, 0.15 * ofOnePass);
+    }
+
+    /** After a long pause it finishes the pass at 1 MiB per second. Opening a file counts as 16 KiB. */
+    private void catchUp() {
+        run.idle(Duration.ofSeconds(5));
+        side.close();
+        run.scheduler.shiftClock(PERIOD.minusSeconds(30).toMillis());
+        List<Long> times = new ArrayList<>();
+        side.atOpen = process -> process.onOpen = name -> {
+            if (isScrubbing(name)) {
+                times.add(run.millis());
+            }
+        };
+        side.open();
+        run.idle(Duration.ofSeconds(10));
+        assertTrue(times.size() >= 10, times::toString);
+        double each = (double) (times.get(times.size() - 1) - times.get(0)) / (times.size() - 1);
+        assertTrue(each > 8 && each < 200, times::toString);
+    }
+
+    /** It does not read again what it has found damaged, and a blob that is replaced during a pass is not missing. */
+    private void skipKnown() {
+        Stored victim = side.newest(20);
+        String blob = side.newest(1).blob();
+        side.files.damage(victim.file(), Arrays.copyOf(Disks.read(side.files, victim.file()), victim.end()));
+        side.files.flip(blob, FileHeader.LENGTH);
+        run.idle(Duration.ofSeconds(5));
+        side.put(2, 10);
+        run.idle(PERIOD.plusSeconds(5));
+        assertEquals(List.of(victim.file(), blob), heard);
+        visited.clear();
+        run.idle(PERIOD);
+        assertTrue(
+                visited.size() > 5 && !visited.contains(victim.file()) && !visited.contains(blob), visited::toString);
     }
 }

@@ -10,6 +10,7 @@ import io.stave.CheckpointReport;
 import io.stave.Durability;
 import io.stave.Entry;
 import io.stave.MergePolicy;
+import io.stave.MergeReport;
 import io.stave.Options;
 import io.stave.ReadOnlyStave;
 import io.stave.ReadView;
@@ -31,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -45,6 +47,8 @@ final class SideStore implements AutoCloseable {
 
     static final int SEGMENT_LENGTH = 4 << 10;
     static final int BLOB_THRESHOLD = 512;
+    static final int BLOB_LENGTH = BLOB_THRESHOLD + 1;
+    static final WriteOptions SYNC = WriteOptions.defaults().durability(Durability.SYNC);
 
     final KeyUniverse keys;
 
@@ -108,7 +112,12 @@ final class SideStore implements AutoCloseable {
     }
 
     Stave store() {
-        return run.lie.apply(Objects.requireNonNull(store));
+        return run.lie.apply(engine());
+    }
+
+    /** The store itself, even in a test of the checks. */
+    Stave engine() {
+        return Objects.requireNonNull(store);
     }
 
     ProcessDirectory process() {
@@ -159,6 +168,27 @@ final class SideStore implements AutoCloseable {
         };
     }
 
+    void slowDownFsyncs(Duration time) {
+        process.beforeSegmentSync = () -> run.scheduler.sleep(time.toNanos());
+    }
+
+    /** Returns an open copy of this closed store, which goes on to use the same versions and file names. */
+    SideStore fork() {
+        SideStore fork = new SideStore(run, dice, versions.length);
+        fork.files = copy();
+        fork.options = options;
+        fork.blobs = blobs;
+        fork.open();
+        return fork;
+    }
+
+    /** Merges only the segments that have the values of these keys. */
+    MergeReport mergeSegmentsOf(int... some) {
+        return store().merge(IntStream.of(some)
+                .mapToObj(key -> newest(key).segmentId())
+                .toList());
+    }
+
     void reopen() {
         close();
         open();
@@ -170,8 +200,14 @@ final class SideStore implements AutoCloseable {
         return copy;
     }
 
+    SimulatedDirectory copyWithout(String... names) {
+        SimulatedDirectory copy = copy();
+        Disks.delete(copy, names);
+        return copy;
+    }
+
     CheckpointReport checkpoint(ProcessDirectory target, CheckpointOptions how) {
-        return StoreInternals.checkpoint(Objects.requireNonNull(store), target, how);
+        return StoreInternals.checkpoint(engine(), target, how);
     }
 
     /** Seals the log, and waits for its hints. */
@@ -203,6 +239,14 @@ final class SideStore implements AutoCloseable {
 
     long put(int key, byte[] value, WriteOptions how) {
         return wrote(key, store().put(keys.key(key), value, how), value);
+    }
+
+    CompletableFuture<Long> putAsync(int key, int length, WriteOptions how) {
+        return putAsync(key, value(length), how);
+    }
+
+    CompletableFuture<Long> putAsync(int key, byte[] value, WriteOptions how) {
+        return store().putAsync(keys.key(key), value, how).thenApply(version -> wrote(key, version, value));
     }
 
     /** Records a put that the drill has made itself. */

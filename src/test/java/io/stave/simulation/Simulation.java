@@ -10,6 +10,9 @@ import io.stave.engine.lock.Platform;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalTime;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -212,6 +215,10 @@ final class Simulation {
 
     long millis() {
         return scheduler.millis();
+    }
+
+    LocalTime timeOfDay() {
+        return LocalTime.ofInstant(Instant.ofEpochMilli(millis()), ZoneId.systemDefault());
     }
 
     int anyKey(Dice dice) {

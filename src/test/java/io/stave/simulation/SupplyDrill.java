@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -58,7 +59,8 @@ final class SupplyDrill {
 
     private SimulatedDirectory lose(String segment, boolean andManifest) {
         SimulatedDirectory files = side.copy();
-        Disks.delete(files, segment, DamagedFiles.hint(segment), andManifest ? "MANIFEST" : "none");
+        Disks.delete(files, segment, DamagedFiles.hint(segment));
+        Disks.deleteIf(andManifest, files, "MANIFEST");
         return files;
     }
 
@@ -76,7 +78,7 @@ final class SupplyDrill {
             side.kill();
         }
         Stored put = side.newest(21);
-        backup.flip(put.file(), put.end() - 1);
+        put.damageIn(backup);
         SimulatedDirectory files = lose(put.file(), run.either(dice));
         repairer.repair(files, backup);
         try (Stave store = side.open(files)) {
@@ -115,9 +117,7 @@ final class SupplyDrill {
     private void rolledBack() {
         side.close();
         SimulatedDirectory backup;
-        try (SideStore fork = new SideStore(run, dice, KEYS)) {
-            fork.files = side.copy();
-            fork.open();
+        try (SideStore fork = side.fork()) {
             fork.putAll(dice.of(10, 300));
             if (run.either(dice)) {
                 fork.store().merge();
@@ -170,7 +170,7 @@ final class SupplyDrill {
                 .orElseThrow();
         for (boolean withBackup : List.of(false, true)) {
             SimulatedDirectory files = side.copy();
-            Stream.of(older, newer).forEach(record -> files.flip(record.file(), record.end() - 1));
+            Stream.of(older, newer).forEach(record -> record.damageIn(files));
             RepairPlan plan = withBackup ? repairer.repair(files, backup) : repairer.repair(files);
             assertEquals(deleted ? Set.of() : Set.of(version), plan.losses().versions());
             repairer.assertRepaired(files, side.without(5));
@@ -181,8 +181,8 @@ final class SupplyDrill {
     private void droppedBlob() {
         side.settings = side.settings.withDropStepKeys(2);
         side.reopen();
-        side.put(0, SideStore.BLOB_THRESHOLD + 1);
-        side.put(KEYS - 1, SideStore.BLOB_THRESHOLD + 1);
+        side.put(0, BLOB_LENGTH);
+        side.put(KEYS - 1, BLOB_LENGTH);
         side.seal();
         String kept = side.newest(KEYS - 1).blob();
         side.drop(0, 30);
@@ -210,8 +210,9 @@ final class SupplyDrill {
                 .filter(record -> record.kind() == RecordKind.TOMBSTONE && Disks.isSealed(side.files, record.file()))
                 .toList());
         SimulatedDirectory files = side.copy();
-        files.flip(victim.file(), victim.end() - 1);
-        Disks.delete(files, DamagedFiles.hint(victim.file()), run.either(dice) ? "MANIFEST" : "none");
+        victim.damageIn(files);
+        Disks.delete(files, DamagedFiles.hint(victim.file()));
+        Disks.deleteIf(run.either(dice), files, "MANIFEST");
         repairer.repair(files);
         repairer.assertRepaired(files, side.versions);
     }
@@ -220,9 +221,7 @@ final class SupplyDrill {
     private void forkOfDestroyedSegment() {
         side.close();
         SimulatedDirectory backup;
-        try (SideStore fork = new SideStore(run, dice, KEYS)) {
-            fork.files = side.copy();
-            fork.open();
+        try (SideStore fork = side.fork()) {
             fork.putAll(300);
             backup = fork.checkpoint();
         }
@@ -233,7 +232,8 @@ final class SupplyDrill {
         String name = side.newest(dice.of(0, 15, KEYS - 1)).file();
         SimulatedDirectory files = side.copy();
         files.damage(name, new byte[dice.of(0, Disks.read(files, name).length)]);
-        Disks.delete(files, "MANIFEST", run.either(dice) ? DamagedFiles.hint(name) : "none");
+        Disks.delete(files, "MANIFEST");
+        Disks.deleteIf(run.either(dice), files, DamagedFiles.hint(name));
         RepairPlan plan = repairer.repair(files, backup);
         // The newest one looks like a segment whose creation a crash has interrupted.
         assertTrue(plan.hasLosses() || name.equals(side.newest(KEYS - 1).file()), plan::toString);
@@ -251,9 +251,7 @@ final class SupplyDrill {
         long shared = side.versions[5];
         side.close();
         SimulatedDirectory backup;
-        try (SideStore fork = new SideStore(run, dice, KEYS)) {
-            fork.files = side.copy();
-            fork.open();
+        try (SideStore fork = side.fork()) {
             fork.putAll(300);
             fork.put(0, 10);
             backup = fork.checkpoint();
@@ -266,7 +264,8 @@ final class SupplyDrill {
         Stored victim = side.newest(5);
         SimulatedDirectory files = side.copy();
         IntStream.range(victim.record().offset(), victim.end()).forEach(offset -> files.flip(victim.file(), offset));
-        Disks.delete(files, "MANIFEST", run.either(dice) ? DamagedFiles.hint(victim.file()) : "none");
+        Disks.delete(files, "MANIFEST");
+        Disks.deleteIf(run.either(dice), files, DamagedFiles.hint(victim.file()));
         RepairPlan plan = repairer.repair(files, backup);
         assertTrue(plan.hasLosses());
         long[] expected = side.without(5);

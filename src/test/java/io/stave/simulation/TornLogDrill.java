@@ -14,6 +14,8 @@ import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.repair.Damage;
+import io.stave.engine.repair.RepairPlan;
 import io.stave.simulation.DamagedFiles.Stored;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -80,7 +82,7 @@ final class TornLogDrill {
             Arrays.fill(content, victim.record().offset(), content.length, (byte) 0);
             log.files.damage(victim.file(), content);
         } else {
-            log.files.flip(victim.file(), victim.end() - 1);
+            victim.damageIn(log.files);
         }
         boolean synced = log.listed(victim.file()).length() >= victim.end()
                 || records.subList(index, records.size()).stream()
@@ -139,6 +141,7 @@ final class TornLogDrill {
         long[] expected = new ExpectedRepair(log, KEYS, cut::contains, Set.of()).versions;
         assertTrue(new RepairReport(run).dryRun(log.files).isEmpty(), "a torn tail needs no repair");
         side.assertHolds(backUp(log.files), expected);
+        checkRebuild(log, first, expected);
         long last = cut.stream().mapToLong(Stored::sequence).max().orElseThrow();
         List<String> dropped = cut.stream()
                 .map(Stored::file)
@@ -153,6 +156,20 @@ final class TornLogDrill {
             assertEquals(first.record().offset(), report.cuts().get(0).offset());
             assertTrue(dropped.stream().noneMatch(log.files::has), "a dropped segment stays");
             assertTrue(store.put(new byte[1], new byte[1]) > last, "a version is used again");
+        }
+    }
+
+    /** Without the MANIFEST, a repair cuts the log in the same place, and says so. */
+    private void checkRebuild(DamagedFiles log, Stored first, long[] expected) {
+        SimulatedDirectory files = Disks.copy(log.files);
+        Disks.delete(files, "MANIFEST");
+        RepairPlan plan = new Repairer(run, side).repair(files);
+        side.assertHolds(files, expected);
+        for (Damage damage : plan.damages()) {
+            if (damage.file().equals(first.file())) {
+                assertEquals(first.record().offset(), damage.cut().from());
+                assertTrue(plan.rebuild().warnings().toString().contains("torn tail"));
+            }
         }
     }
 

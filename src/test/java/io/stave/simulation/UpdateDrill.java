@@ -1,6 +1,8 @@
 package io.stave.simulation;
 
+import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -15,6 +17,7 @@ import io.stave.Snapshot;
 import io.stave.StoreIOException;
 import io.stave.WriteOptions;
 import io.stave.engine.StoreInternals;
+import io.stave.engine.backup.CheckpointView;
 import io.stave.engine.backup.SimulatedRestore;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.FileHeader;
@@ -52,7 +55,7 @@ final class UpdateDrill {
         this.side = side;
         side.open();
         side.putAll(400);
-        side.put(0, SideStore.BLOB_THRESHOLD + 1);
+        side.put(0, BLOB_LENGTH);
         side.seal();
         this.target = side.checkpoint();
         this.saved = side.versions.clone();
@@ -73,7 +76,11 @@ final class UpdateDrill {
                             drill::queue,
                             drill::expiredBlob,
                             drill::preserveTwice,
-                            drill::knowDamage));
+                            drill::knowDamage,
+                            drill::loseBlob,
+                            drill::startDuringLoad,
+                            drill::mendFirst,
+                            drill::corruptCopy));
         }
     }
 
@@ -110,7 +117,7 @@ final class UpdateDrill {
         side.store().merge();
         run.idle(Duration.ofSeconds(2));
         Stored copy = side.newest(2);
-        side.files.flip(copy.file(), copy.end() - 1);
+        copy.damageIn(side.files);
         assertRefusedAsDamaged(copy.file(), QUICK);
         side.assertHolds(target, saved);
 
@@ -150,11 +157,15 @@ final class UpdateDrill {
         side.open();
         side.putAll(50);
         update(QUICK);
+        boolean hasHistory = run.either(dice); // those of release 0.8 have none, so a merge can hide the rollback
+        Disks.editManifest(
+                target,
+                manifest -> hasHistory ? manifest : manifest.withHistory(io.stave.engine.format.manifest.History.NONE));
         Map<String, ByteBuffer> before = Disks.contents(target);
         side.close();
         side.files = earlier;
         side.open();
-        for (int step = 0; step < 3; step++) {
+        for (int step = 0; step < (hasHistory ? 3 : 2); step++) {
             String message = assertThrows(IllegalArgumentException.class, () -> update(QUICK))
                     .getMessage();
             assertTrue(message.contains("rolled back"), message);
@@ -172,7 +183,7 @@ final class UpdateDrill {
         side.store().merge();
         SimulatedDirectory start = target;
         for (int i = 0; i < 12; i++) {
-            target = start.afterCrash(CrashState.everything());
+            target = Disks.copy(start);
             ProcessDirectory process = run.host.access(target);
             if (dice.oneIn(2)) {
                 process.dieAfterCommit(1 + dice.below(5), dice.below(6));
@@ -187,6 +198,10 @@ final class UpdateDrill {
             target = target.afterCrash(Disks.anyCrash(target, dice));
             boolean mixed = Disks.list(target, ".seg").size()
                     > Disks.manifest(target).segments().size();
+            if (mixed && dice.oneIn(2)) {
+                target.flip("MANIFEST", 70);
+                assertTrue(new Repairer(run, side).refusal(target).contains("Copy its file"));
+            }
             Disks.delete(target, "MANIFEST");
             String advice = RecoveryDrill.refusal(run, side, target).getMessage();
             assertTrue(!mixed || advice.contains("Copy its file CHECKPOINT.tmp"), advice);
@@ -255,7 +270,7 @@ final class UpdateDrill {
             states.add(side.versions.clone());
             side.close();
             Stored victim = side.newest(key);
-            side.files.flip(victim.file(), victim.end() - 1);
+            victim.damageIn(side.files);
             new Repairer(run, side).repair(side.files);
             side.versions[key] = 0;
             side.open();
@@ -274,7 +289,7 @@ final class UpdateDrill {
         side.put(1, 400);
         side.seal();
         Stored victim = side.newest(1);
-        side.files.flip(victim.file(), victim.end() - 1);
+        victim.damageIn(side.files);
         assertThrows(CorruptionException.class, () -> side.read(side.store(), 1));
         try (Snapshot unused = side.store().snapshot()) {
             if (dropped) {
@@ -288,5 +303,60 @@ final class UpdateDrill {
             update(QUICK);
         }
         assertTrue(target.has(victim.file()));
+    }
+
+    private void loseBlob() {
+        String blob = side.newest(0).blob();
+        Disks.delete(side.files, blob);
+        target = new SimulatedDirectory();
+        assertRefusedAsDamaged(blob, QUICK.link(dice.oneIn(2)));
+    }
+
+    /** The store does not know its blobs yet. Afterwards it saves the image again. */
+    private void startDuringLoad() {
+        side.settings = side.settings.withImageKeys(2);
+        side.reopen();
+        run.idle(Duration.ofSeconds(30));
+        side.reopen();
+        target = new SimulatedDirectory();
+        update(QUICK);
+        side.assertHolds(target, side.versions);
+        assertDoesNotThrow(
+                () -> ((CheckpointView.OpenStore) side.store()).views().open().close());
+        IntStream.range(0, 3).forEach(i -> side.putAll(20));
+        side.seal();
+        run.idle(Duration.ofSeconds(30));
+        assertTrue(
+                Disks.list(target, ".table").stream()
+                        .anyMatch(table -> !Arrays.equals(Disks.read(target, table), Disks.read(side.files, table))),
+                "the image is held back");
+    }
+
+    /** Even one that verifies nothing has no file whose damage is known and dead (I23). */
+    private void mendFirst() {
+        Stored victim = side.newest(1);
+        victim.damageIn(side.files);
+        assertThrows(CorruptionException.class, () -> side.read(side.store(), 1));
+        side.put(1, 10);
+        target = new SimulatedDirectory();
+        update(QUICK);
+        assertFalse(target.has(victim.file()));
+    }
+
+    /** A restore and a repair read back what they have copied, since the new disk may be the bad one. */
+    private void corruptCopy() {
+        SimulatedDirectory restored = new SimulatedDirectory();
+        assertThrows(
+                CorruptionException.class, () -> SimulatedRestore.run(run.host.access(target), corrupting(restored)));
+        side.close();
+        side.newest(1).damageIn(side.files);
+        assertThrows(CorruptionException.class, () -> new Repairer(run, side)
+                .repair(corrupting(side.files), side.files, target));
+    }
+
+    private ProcessDirectory corrupting(SimulatedDirectory files) {
+        ProcessDirectory process = run.host.access(files);
+        process.beforeSegmentSync = () -> Disks.list(files, ".seg.tmp").forEach(name -> files.flip(name, 200));
+        return process;
     }
 }

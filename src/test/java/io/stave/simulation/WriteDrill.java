@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static io.stave.simulation.SideStore.SYNC;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -7,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Batch;
-import io.stave.Durability;
 import io.stave.Entry;
 import io.stave.Overflow;
 import io.stave.Stats;
@@ -32,7 +32,6 @@ final class WriteDrill {
     private static final int KEYS = 16;
     private static final int ASYNC_BYTES = 64 << 10;
     private static final int VALUE_LENGTH = 4_000;
-    private static final WriteOptions SYNC = WriteOptions.defaults().durability(Durability.SYNC);
 
     private final Simulation run;
     private final Dice dice;
@@ -78,14 +77,9 @@ final class WriteDrill {
         run.scheduler.sleep(Duration.ofSeconds(1).toNanos());
     }
 
-    private CompletableFuture<?> putAsync(int key, int length, WriteOptions how) {
-        byte[] value = side.value(length);
-        return store.putAsync(side.keys.key(key), value, how).thenAccept(version -> side.wrote(key, version, value));
-    }
-
     /** Returns once the fsync of a put has begun. Later writes then gather in one group. */
     private CompletableFuture<?> holdTheLog() {
-        CompletableFuture<?> first = putAsync(0, 10, SYNC);
+        CompletableFuture<?> first = side.putAsync(0, 10, SYNC);
         run.idle(Duration.ofMillis(100));
         return first;
     }
@@ -93,12 +87,12 @@ final class WriteDrill {
     private void limitAsyncBytes() {
         run.log("put more than the limit on asynchronous writes");
         WriteOptions refusing = SYNC.overflow(Overflow.REFUSE);
-        Simulation.join(putAsync(1, ASYNC_BYTES + 1, refusing)); // fits, since it is alone
+        Simulation.join(side.putAsync(1, ASYNC_BYTES + 1, refusing)); // fits, since it is alone
         run.idle(Duration.ofMillis(100));
         List<CompletableFuture<?>> pending = new ArrayList<>();
         assertThrows(StoreBusyException.class, () -> {
             while (pending.size() <= ASYNC_BYTES / VALUE_LENGTH) {
-                pending.add(putAsync(side.anyKey(), VALUE_LENGTH, refusing));
+                pending.add(side.putAsync(side.anyKey(), VALUE_LENGTH, refusing));
             }
         });
         long inFlight = store.peekStats().operations().asyncBytesInFlight();
@@ -106,7 +100,7 @@ final class WriteDrill {
         assertTrue(
                 (long) pending.size() * VALUE_LENGTH <= inFlight && inFlight <= ASYNC_BYTES, () -> inFlight + " bytes");
         long before = run.millis();
-        CompletableFuture<?> blocked = putAsync(side.anyKey(), VALUE_LENGTH, SYNC);
+        CompletableFuture<?> blocked = side.putAsync(side.anyKey(), VALUE_LENGTH, SYNC);
         assertTrue(run.millis() - before > 500, "a put has not waited for room");
         pending.forEach(Simulation::join);
         Simulation.join(blocked);
@@ -149,7 +143,7 @@ final class WriteDrill {
             Batch drop = new Batch().dropRange(bytes, side.keys.key(key + 1));
             pending.add(
                     present
-                            ? putAsync(key, 30, SYNC)
+                            ? side.putAsync(key, 30, SYNC)
                             : (choice == 1 ? store.deleteAsync(bytes, SYNC) : store.applyAsync(drop, SYNC))
                                     .thenRun(() -> side.versions[key] = 0));
             if (dice.oneIn(3)) {
@@ -215,7 +209,7 @@ final class WriteDrill {
         side.wrote(key, store.compareAndSet(bytes, first, value, keeping), value);
         assertEquals(expiry, store.getEntry(bytes).expiry());
         CompletableFuture<?> held = holdTheLog();
-        CompletableFuture<?> pending = putAsync(key, 30, SYNC.expiry(expiry.plusSeconds(1)));
+        CompletableFuture<?> pending = side.putAsync(key, 30, SYNC.expiry(expiry.plusSeconds(1)));
         long version = dice.oneIn(2)
                 ? store.put(bytes, value, keeping)
                 : store.apply(new Batch().put(bytes, value, keeping)).firstVersion();

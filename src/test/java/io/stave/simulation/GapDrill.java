@@ -1,0 +1,186 @@
+package io.stave.simulation;
+
+import static io.stave.simulation.SideStore.BLOB_LENGTH;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Compression;
+import io.stave.Stave;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.repair.Damage;
+import io.stave.engine.repair.KeyRecord;
+import io.stave.engine.repair.RepairPlan;
+import io.stave.simulation.DamagedFiles.Stored;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+
+/**
+ * No hint names the lost records. A repair fills the gap from backups and spare segments, and knows which values are
+ * certain.
+ */
+final class GapDrill {
+
+    private static final int KEYS = 30;
+
+    private final Simulation run;
+    private final Dice dice;
+    private final SideStore side;
+    private final Repairer repairer;
+
+    private GapDrill(Simulation run, Dice dice, SideStore side) {
+        this.run = run;
+        this.dice = dice;
+        this.side = side;
+        this.repairer = new Repairer(run, side);
+    }
+
+    static void run(Simulation run, Dice dice) {
+        try (SideStore side = new SideStore(run, dice, KEYS)) {
+            GapDrill drill = new GapDrill(run, dice, side);
+            side.open();
+            side.putAll(100);
+            run.ledger.make(
+                    Check.EXACT_REPAIR,
+                    run.inTurn(
+                            dice,
+                            drill::gapInTheLog,
+                            drill::olderBackup,
+                            drill::bareBackup,
+                            drill::spares,
+                            drill::tornTail,
+                            drill::forkAfterMerge));
+        }
+    }
+
+    private static List<Long> unconfirmed(RepairPlan plan) {
+        return plan.unconfirmed().stream().map(KeyRecord::version).sorted().toList();
+    }
+
+    /** A segment of the log has had all versions of its range, so what a backup has of them is certain. */
+    private void gapInTheLog() {
+        side.seal();
+        SimulatedDirectory backup = side.checkpoint();
+        side.close();
+        SimulatedDirectory files =
+                side.copyWithout(DamagedFiles.hint(side.newest(0).file()));
+        IntStream.of(0, 5, KEYS - 1).forEach(key -> side.newest(key).damageIn(files));
+        side.newest(5).damageIn(backup);
+        RepairPlan plan = repairer.repair(files, backup);
+        assertEquals(List.of(), unconfirmed(plan));
+        assertEquals(
+                List.of((long) KEYS - 3, 2L),
+                plan.damages().stream().map(Damage::kept).toList());
+        repairer.assertRepaired(files, side.without(5));
+    }
+
+    /** It is searched only if the newer one is damaged, since it has values that were deleted in between. */
+    private void olderBackup() {
+        boolean damaged = run.either(dice);
+        long deleted = side.versions[5];
+        SimulatedDirectory older = side.checkpoint();
+        side.delete(5);
+        side.store().merge();
+        SimulatedDirectory newer = side.checkpoint();
+        if (damaged) {
+            side.newest(7).damageIn(newer);
+        }
+        side.put(0, 10);
+        side.store().merge();
+        side.close();
+        String output = side.newest(7).file();
+        SimulatedDirectory files = side.copyWithout(output, DamagedFiles.hint(output));
+        RepairPlan plan = repairer.repair(files, newer, older);
+        assertTrue(unconfirmed(plan).contains(side.versions[7]));
+        assertEquals(damaged, unconfirmed(plan).contains(deleted));
+        long[] expected = side.versions.clone();
+        expected[5] = damaged ? deleted : 0;
+        try (Stave store = side.open(files)) {
+            IntStream.range(1, KEYS).forEach(key -> assertEquals(expected[key], side.read(store, key), "key " + key));
+        }
+    }
+
+    /** A backup without its MANIFEST or hints still supplies what the store's hint names, in any encoding. */
+    private void bareBackup() {
+        boolean compressed = run.either(dice);
+        side.seal();
+        SimulatedDirectory backup = side.checkpoint();
+        Disks.list(backup, ".hint").forEach(hint -> Disks.delete(backup, hint));
+        side.options = side.options.compression(compressed ? Compression.ZSTD : Compression.NONE);
+        side.reopen();
+        side.put(0, 10);
+        side.store().merge();
+        side.close();
+        for (boolean hasManifest : List.of(true, false)) {
+            Disks.deleteIf(!hasManifest, backup, "MANIFEST");
+            SimulatedDirectory files = side.copy();
+            side.newest(5).damageIn(files);
+            RepairPlan plan = repairer.repair(files, backup);
+            assertEquals(compressed && !hasManifest ? List.of(side.versions[5]) : List.of(), unconfirmed(plan));
+            repairer.assertRepaired(files, side.versions);
+        }
+    }
+
+    /** The inputs of the merge are still there. Their puts are certain only if no later version is unknown. */
+    private void spares() {
+        boolean complete = run.either(dice);
+        side.put(1, BLOB_LENGTH);
+        side.seal();
+        side.delete(5);
+        long replaced = side.put(1, 10);
+        side.seal();
+        String later = side.newest(1).file();
+        SimulatedDirectory before = side.copy();
+        side.store().merge();
+        side.close();
+        String output = side.newest(7).file();
+        SimulatedDirectory files = side.copyWithout(output, DamagedFiles.hint(output));
+        Disks.deleteIf(!complete, before, later);
+        Disks.addData(before, files);
+        files.damage(output, new byte[0]);
+        RepairPlan plan = repairer.repair(files);
+        assertEquals(complete, unconfirmed(plan).isEmpty(), plan::toString);
+        try (Stave store = side.open(files)) {
+            assertEquals(side.versions[7], side.read(store, 7));
+            assertEquals(complete, side.read(store, 1) == replaced);
+            assertEquals(complete, side.read(store, 5) == 0);
+        }
+    }
+
+    /** Records behind a torn tail do not count: they do not replace a lost value (I4). */
+    private void tornTail() {
+        side.seal();
+        long[] expected = side.without(5);
+        Stored lost = side.newest(5);
+        side.put(0, 10);
+        side.put(5, 10);
+        side.kill();
+        SimulatedDirectory files = side.copy();
+        lost.damageIn(files);
+        side.newest(0).damageIn(files);
+        assertEquals(Set.of(lost.sequence()), repairer.repair(files).losses().versions());
+        repairer.assertRepaired(files, expected);
+    }
+
+    /**
+     * The store has no log left, and shares no file name with the fork. Only MERGED shows that they have parted (I21).
+     */
+    private void forkAfterMerge() {
+        side.close();
+        SimulatedDirectory backup;
+        try (SideStore fork = side.fork()) {
+            IntStream.range(0, 6).forEach(round -> fork.putAll(100));
+            fork.store().merge();
+            fork.putAll(10);
+            backup = fork.checkpoint();
+        }
+        side.open();
+        side.put(0, 10);
+        side.put(0, 10);
+        side.store().merge();
+        side.close();
+        SimulatedDirectory files = side.copyWithout("MANIFEST");
+        assertEquals(List.of(), repairer.repair(files, backup).copies());
+        repairer.assertRepaired(files, side.versions);
+    }
+}

@@ -1,0 +1,180 @@
+package io.stave.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.CorruptionException;
+import io.stave.MergePlan;
+import io.stave.MergeReport;
+import io.stave.ReadOnlyStave;
+import io.stave.SegmentStats;
+import io.stave.StoreListener;
+import io.stave.WriteOptions;
+import io.stave.engine.format.segment.RecordKind;
+import io.stave.simulation.DamagedFiles.Stored;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+
+/** A merge keeps exactly the tombstones that shadow something (I6), and says which inputs it had to leave. */
+final class TombstoneDrill implements StoreListener {
+
+    private static final int KEYS = 600;
+
+    private final Simulation run;
+    private final Dice dice;
+    private final SideStore side;
+    private final List<CorruptionException> heard = new ArrayList<>();
+
+    private TombstoneDrill(Simulation run, Dice dice, SideStore side) {
+        this.run = run;
+        this.dice = dice;
+        this.side = side;
+    }
+
+    static void run(Simulation run, Dice dice) {
+        try (SideStore side = new SideStore(run, dice, KEYS)) {
+            TombstoneDrill drill = new TombstoneDrill(run, dice, side);
+            side.options = side.options.listener(drill);
+            side.open();
+            run.ledger.make(
+                    Check.MERGE_REPORT,
+                    run.inTurn(
+                            dice,
+                            drill::withoutHint,
+                            drill::falseMatches,
+                            drill::expiredPut,
+                            drill::plan,
+                            drill::damagedInput));
+        }
+    }
+
+    @Override
+    public void corrupted(CorruptionException damage) {
+        heard.add(damage);
+    }
+
+    private List<Long> segmentsAfter(long version) {
+        side.seal();
+        return side.store().stats().segments().stream()
+                .filter(segment -> segment.minVersion() > version)
+                .map(SegmentStats::id)
+                .toList();
+    }
+
+    private void assertStaysDeleted() {
+        side.reopen();
+        side.check();
+    }
+
+    /** The older segment is scanned. If that fails, it may have any key. */
+    private void withoutHint() {
+        boolean damaged = run.either(dice);
+        side.putBatch(0, 10, 10);
+        side.seal();
+        Stored older = side.newest(9);
+        side.putBatch(10, 20, 10);
+        IntStream.range(7, 20).filter(key -> key != 9).forEach(side::delete);
+        List<Long> newer = segmentsAfter(older.sequence());
+        Disks.delete(side.files, DamagedFiles.hint(older.file()));
+        if (damaged) {
+            older.damageIn(side.files);
+        }
+        assertEquals(damaged ? 12 : 2, side.store().merge(newer).tombstonesKept());
+        run.idle(Duration.ofSeconds(1));
+        assertEquals(damaged, !heard.isEmpty());
+        if (damaged) {
+            older.damageIn(side.files);
+        }
+        assertStaysDeleted();
+    }
+
+    /** Among so many keys, a filter matches some by chance. */
+    private void falseMatches() {
+        IntStream.range(0, 12).forEach(i -> {
+            side.putBatch(10 * i, 10 * i + 10, 1);
+            side.checkpoint();
+        });
+        long last = side.versions[119];
+        side.apply(IntStream.range(120, KEYS).boxed().toList(), Map.of());
+        side.put(120, 1);
+        side.put(120, 1);
+        assertEquals(0, side.store().merge(segmentsAfter(last)).tombstonesKept());
+    }
+
+    /** A segment that is left unread, because all its records are dead, must not have an expired one that shadows. */
+    private void expiredPut() {
+        boolean shadows = run.either(dice);
+        side.putBatch(0, 2, 10);
+        side.seal();
+        int key = shadows ? 0 : 2;
+        long version = side.put(key, side.value(10), WriteOptions.defaults().timeToLive(Duration.ofSeconds(5)));
+        side.seal();
+        side.versions[key] = 0;
+        run.idle(Duration.ofSeconds(10));
+        assertEquals(
+                shadows ? 1 : 0, side.store().merge(segmentsAfter(version - 1)).tombstonesKept());
+        assertTrue(shadows || side.store().changes(new byte[0]).since() >= version);
+        assertStaysDeleted();
+    }
+
+    /** A plan counts tombstones only if they can go, and says why it leaves out a segment. */
+    private void plan() {
+        boolean retained = run.either(dice);
+        side.options = side.options.keepChanges(Duration.ofDays(retained ? 1 : 0));
+        side.reopen();
+        side.putBatch(0, 20, 10);
+        side.seal();
+        side.putBatch(20, 30, 10);
+        side.seal();
+        IntStream.range(0, 10).forEach(side::delete);
+        side.close();
+        long tombstones = side.records(side.files).stream()
+                .filter(record -> record.kind() == RecordKind.TOMBSTONE)
+                .mapToLong(record -> record.record().length())
+                .sum();
+        try (ReadOnlyStave reader = run.host.openReadOnly(side.files)) {
+            long dead = reader.stats().space().deadBytes();
+            assertEquals(dead + (retained ? 0 : tombstones), reader.planMerge().reclaimableBytes());
+        }
+        side.open();
+        side.store().merge(segmentsAfter(side.versions[29]));
+        MergePlan plan = side.store().planMerge();
+        assertEquals(side.store().stats().space().deadBytes() + (retained ? 0 : tombstones), plan.reclaimableBytes());
+        side.store().merge();
+        MergePlan empty = side.store().planMerge();
+        assertTrue(
+                empty.isEmpty()
+                        && empty.excluded().stream()
+                                .allMatch(one -> one.reason().equals("nothing to reclaim")),
+                empty::toString);
+    }
+
+    /** It stays until the corrupt record is dead. Then only a merge that includes it mends it. */
+    private void damagedInput() {
+        side.putBatch(0, 10, 100);
+        side.seal();
+        side.put(0, 10);
+        Stored victim = side.newest(5);
+        victim.damageIn(side.files);
+        MergeReport report = side.store().merge();
+        assertEquals(
+                List.of(List.of(victim.segmentId()), List.of()),
+                List.of(report.damagedSegments(), report.unreadableSegments()));
+        run.idle(Duration.ofSeconds(2));
+        assertArrayEquals(side.keys.key(5), heard.get(0).key());
+        assertTrue(
+                heard.get(0).getMessage().contains("put them again")
+                        && heard.get(0).expected().matches(".*checksum \\p{XDigit}{8}.*"),
+                heard.get(0)::getMessage);
+        side.put(5, 10);
+        side.mergeSegmentsOf(5);
+        assertTrue(side.store().stats().damage().segments() == 1, "a segment that was not chosen is merged");
+        side.store().merge();
+        assertEquals(0, side.store().stats().damage().segments());
+        side.check();
+    }
+}
