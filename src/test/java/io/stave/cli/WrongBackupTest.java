@@ -125,7 +125,7 @@ class WrongBackupTest {
             store.merge();
         }
 
-        assertContains("another copy", ours.refusal());
+        assertContains("another copy", ours.run(3, "repair"));
     }
 
     @Test

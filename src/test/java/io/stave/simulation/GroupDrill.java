@@ -192,7 +192,7 @@ final class GroupDrill {
         side.check();
     }
 
-    /** Long writes have groups of their own, which must stay in line with the others. */
+    /** Long writes have groups of their own, which must keep their order among the short ones. */
     private void keepOrder() {
         side.options = side.options.asyncBytes(16 << 20);
         side.reopen();

@@ -217,7 +217,7 @@ final class MergeDrill implements StoreListener {
         }
     }
 
-    /** So many that a round takes several batches, and the hint of an output several runs. */
+    /** The keys are so numerous that a round takes several batches, and the hint of an output several runs. */
     private void mergeManyKeys() {
         try (SideStore many = new SideStore(run, dice, 900)) {
             many.open();

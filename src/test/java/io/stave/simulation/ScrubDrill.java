@@ -183,7 +183,7 @@ final class ScrubDrill implements StoreListener {
         side.check();
     }
 
-    /** Its corrupt record keeps neither its file nor those of the others from being deleted (I23). */
+    /** Its corrupt record keeps neither its file nor those of other blobs from being deleted (I23). */
     private void damageExpiredBlob() {
         IntStream.range(0, 3)
                 .forEach(key ->
