@@ -73,6 +73,8 @@ final class FootprintDrill {
             handle.put(new byte[1], new byte[(int) handle.range(key, null).count()]);
             handle.commit();
         }
+        store.runInTransaction(transaction -> transaction.put(
+                new byte[1], new byte[(int) transaction.prefix(new byte[] {-1}).count()])); // no write ends its watch
         store.beginUpload(key).abort();
         store.openWriter(key).close();
         side.put(1, BLOB_LENGTH);

@@ -52,7 +52,8 @@ final class ForgedSegmentDrill {
                             drill::adopt,
                             drill::replaceBeforeAdoption,
                             drill::replaceRecords,
-                            drill::replaceLog));
+                            drill::replaceLog,
+                            drill::replaceWithoutManifest));
         }
     }
 
@@ -148,5 +149,12 @@ final class ForgedSegmentDrill {
         Disks.copy(fork, side.files, side.newest(0).file());
         assertTrue(new Repairer(run, side).refusal(side.files).contains("another copy"));
         assertTrue(RecoveryDrill.refusal(run, side, side.files).getMessage().contains("another copy"));
+    }
+
+    /** Its hint is all that describes it. */
+    private void replaceWithoutManifest() {
+        SimulatedDirectory files = side.copyWithout("MANIFEST");
+        Disks.copy(fork, files, name);
+        assertTrue(new Repairer(run, side).refusal(files).contains("its hint"));
     }
 }

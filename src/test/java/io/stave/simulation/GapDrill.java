@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.Compression;
 import io.stave.Stave;
 import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.repair.Copy;
 import io.stave.engine.repair.Damage;
 import io.stave.engine.repair.KeyRecord;
 import io.stave.engine.repair.RepairPlan;
@@ -49,7 +50,11 @@ final class GapDrill {
                             drill::bareBackup,
                             drill::spares,
                             drill::tornTail,
-                            drill::forkAfterMerge));
+                            drill::forkAfterMerge,
+                            drill::destroyedSegment,
+                            drill::mergedAway,
+                            drill::forkWithTheSameKeys,
+                            drill::passingDamage));
         }
     }
 
@@ -182,5 +187,71 @@ final class GapDrill {
         SimulatedDirectory files = side.copyWithout("MANIFEST");
         assertEquals(List.of(), repairer.repair(files, backup).copies());
         repairer.assertRepaired(files, side.versions);
+    }
+
+    /** Without the MANIFEST and its hint, only a backup shows what the file has held. The newest one supplies it. */
+    private void destroyedSegment() {
+        side.seal();
+        side.put(0, 10);
+        SimulatedDirectory backup = side.checkpoint();
+        side.close();
+        String name = side.newest(5).file();
+        for (boolean hasManifest : List.of(true, false)) {
+            SimulatedDirectory files = side.copyWithout(DamagedFiles.hint(name));
+            Disks.deleteIf(!hasManifest, files, "MANIFEST");
+            files.damage(name, new byte[500]);
+            assertEquals(
+                    List.of(name),
+                    repairer.repair(files, backup, Disks.copy(backup)).copies().stream()
+                            .map(Copy::file)
+                            .toList());
+            repairer.assertRepaired(files, side.versions);
+        }
+    }
+
+    /** Even without MERGED, the versions of an output show that it has replaced the backup's segment (I6). */
+    private void mergedAway() {
+        SimulatedDirectory backup = side.checkpoint();
+        side.delete(5);
+        side.store().merge();
+        side.close();
+        SimulatedDirectory files = side.copyWithout("MANIFEST", "MERGED");
+        assertEquals(List.of(), repairer.repair(files, backup).copies());
+        repairer.assertRepaired(files, side.versions);
+    }
+
+    /**
+     * The records of both have the same versions, keys and lengths. Only the nonce of an intact segment shows the fork.
+     */
+    private void forkWithTheSameKeys() {
+        side.close();
+        SimulatedDirectory backup;
+        try (SideStore fork = side.fork()) {
+            fork.putAll(300);
+            fork.putAll(10);
+            backup = fork.checkpoint();
+        }
+        side.open();
+        side.putAll(300);
+        side.close();
+        String name = side.newest(dice.of(0, KEYS / 2)).file();
+        int[] lost = IntStream.range(0, KEYS)
+                .filter(key -> side.newest(key).file().equals(name))
+                .toArray();
+        SimulatedDirectory files = side.copyWithout("MANIFEST");
+        files.damage(name, new byte[0]);
+        assertEquals(lost.length, repairer.repair(files, backup).losses().keys());
+        repairer.assertRepaired(files, side.without(lost));
+    }
+
+    /** A segment that is marked as damaged, but intact, needs nothing from a backup. */
+    private void passingDamage() {
+        SimulatedDirectory backup = side.checkpoint();
+        side.close();
+        long id = side.newest(5).segmentId();
+        Disks.editManifest(side.files, manifest -> manifest.withDamage(Set.of(id), List.of()));
+        RepairPlan plan = repairer.repair(side.files, backup);
+        assertTrue(plan.copies().isEmpty() && !plan.hasLosses(), plan::toString);
+        repairer.assertRepaired(side.files, side.versions);
     }
 }

@@ -64,7 +64,8 @@ final class InspectionDrill {
                             drill::image,
                             drill::identities,
                             drill::recordChecks,
-                            drill::view));
+                            drill::view,
+                            drill::dryRunOfPassingDamage));
         }
     }
 
@@ -260,5 +261,31 @@ final class InspectionDrill {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** Damage counts only if two inspections in a row find the same. */
+    private void dryRunOfPassingDamage() {
+        side.open();
+        side.putAll(300);
+        side.close();
+        List<String> names =
+                Disks.list(side.files, run.either(dice) ? ".seg" : ".hint").subList(0, 2);
+        side.files.flip(names.get(0), 100);
+        int[] opens = {0};
+        ProcessDirectory process = run.host.access(side.files);
+        process.onOpen = name -> opens[0] += name.equals("MANIFEST") ? 1 : 0;
+        assertFalse(new Repairer(run, side).dryRun(process).isEmpty());
+        int perInspection = opens[0] / 2;
+        opens[0] = 0;
+        process.onOpen = name -> {
+            int count = name.equals("MANIFEST") ? ++opens[0] : 0;
+            if (count == perInspection) {
+                names.forEach(file -> side.files.flip(file, 100));
+            } else if (count == 2 * perInspection) {
+                side.files.flip(names.get(1), 100);
+            }
+        };
+        assertTrue(new Repairer(run, side).dryRun(process).isEmpty());
+        assertTrue(opens[0] > 2 * perInspection);
     }
 }

@@ -55,7 +55,8 @@ final class IsolationDrill {
                             drill::readFailingWrite,
                             drill::watchManyRanges,
                             drill::keepChangingExpiry,
-                            drill::changeValueDuringCall));
+                            drill::changeValueDuringCall,
+                            drill::dropTogether));
         }
     }
 
@@ -224,5 +225,22 @@ final class IsolationDrill {
         side.kill();
         side.open();
         side.check();
+    }
+
+    /** Two drops conflict if they share a position, even one without a key. */
+    private void dropTogether() {
+        for (int i = 0; i < 12; i++) {
+            int first = 2 + dice.below(6);
+            int end = first + 1 + dice.below(2);
+            TransactionHandle handle = side.store().begin(Isolation.SNAPSHOT);
+            handle.dropRange(new byte[] {(byte) first}, new byte[] {(byte) end});
+            boolean overlaps = false;
+            for (int other = 0; other < 2; other++) {
+                int from = 1 + dice.below(9);
+                side.store().dropRange(new byte[] {(byte) from}, new byte[] {(byte) (from + 1)});
+                overlaps |= first <= from && from < end;
+            }
+            assertEquals(!overlaps, commits(handle));
+        }
     }
 }

@@ -5,10 +5,12 @@ import static io.stave.simulation.SideStore.SYNC;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.Compression;
 import io.stave.Snapshot;
 import io.stave.engine.backup.SimulatedRestore;
 import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.repair.Damage;
 import io.stave.engine.repair.Rebuild;
 import io.stave.engine.repair.RepairPlan;
 import io.stave.simulation.DamagedFiles.Stored;
@@ -51,7 +53,10 @@ final class RebuildDrill {
                             drill::copyOfLostRecord,
                             drill::foreignSegment,
                             drill::lostHomeOfDrop,
-                            drill::keepEachManifest));
+                            drill::keepEachManifest,
+                            drill::onlyDrops,
+                            drill::compressed,
+                            drill::unsyncedLog));
         }
     }
 
@@ -216,5 +221,48 @@ final class RebuildDrill {
         Map<String, ByteBuffer> kept = Disks.contents(side.files.subdirectory("quarantine"));
         assertEquals(Set.of("MANIFEST", "MANIFEST.1", "MANIFEST.2"), kept.keySet());
         assertEquals(damaged, Set.copyOf(kept.values()));
+    }
+
+    /** A segment without any key still counts: it hides keys, and closes the gap in the versions. */
+    private void onlyDrops() {
+        side.putAll(10);
+        side.reopen();
+        try (Snapshot unused = side.store().snapshot()) {
+            side.drop(0, 10);
+            side.store().sync();
+            side.kill();
+        }
+        SimulatedDirectory files = side.copyWithout("MANIFEST");
+        RepairPlan plan = repairer.repair(files);
+        assertTrue(plan.damages().isEmpty() && !plan.hasLosses(), plan::toString);
+        repairer.assertRepaired(files, side.versions);
+    }
+
+    /** Its header and the second copy of its dictionary can be restored. */
+    private void compressed() {
+        side.options = side.options.compression(Compression.ZSTD);
+        side.reopen();
+        side.putAll(100);
+        side.put(0, 100);
+        side.store().merge();
+        side.close();
+        String name = side.newest(5).file();
+        for (int offset : List.of(10, Disks.read(side.files, name).length - 1)) {
+            SimulatedDirectory files = side.copyWithout("MANIFEST", "MERGED", DamagedFiles.hint(name));
+            files.flip(name, offset);
+            RepairPlan plan = repairer.repair(files);
+            assertEquals(
+                    List.of(name), plan.damages().stream().map(Damage::file).toList());
+            repairer.assertRepaired(files, side.versions);
+        }
+    }
+
+    /** The new MANIFEST lists the log as sealed, so the repair must fsync what the killed process has not. */
+    private void unsyncedLog() {
+        side.putAll(10);
+        side.kill();
+        Disks.delete(side.files, "MANIFEST");
+        repairer.repair(side.files);
+        repairer.assertRepaired(side.files, side.versions);
     }
 }

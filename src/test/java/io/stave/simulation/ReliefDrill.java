@@ -170,6 +170,7 @@ final class ReliefDrill {
         WriteOptions expiring = WriteOptions.defaults().timeToLive(Duration.ofMinutes(5));
         int length = dice.of(2_500, 3_500);
         IntStream.range(0, 30).forEach(key -> side.put(key, side.value(length), expiring));
+        List<String> blobs = Disks.list(side.files, ".blob"); // the last filler may be one too
         volume.fill();
         if (length > 3_000 && dice.oneIn(2)) {
             run.log("another program takes the reserve too");
@@ -181,7 +182,7 @@ final class ReliefDrill {
         run.scheduler.shiftClock(Duration.ofMinutes(5).toMillis());
         Arrays.fill(side.versions, 0, 30, 0);
         run.idle(Duration.ofMinutes(5));
-        assertEquals(List.of(), Disks.list(side.files, ".blob"));
+        assertEquals(List.of(), blobs.stream().filter(side.files::has).toList());
         side.put(0, 2_000);
     }
 

@@ -13,6 +13,7 @@ import io.stave.engine.common.ScrubSettings;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.io.Fault;
 import io.stave.engine.io.FileHeader;
+import io.stave.engine.io.SimulatedDirectory;
 import io.stave.simulation.DamagedFiles.Stored;
 import java.time.Duration;
 import java.time.Instant;
@@ -66,7 +67,8 @@ final class ScrubDrill implements StoreListener {
                             drill::damageExpiredBlob,
                             drill::restartOften,
                             drill::catchUp,
-                            drill::skipKnown));
+                            drill::skipKnown,
+                            drill::resumeInsideAFile));
         }
     }
 
@@ -243,5 +245,25 @@ final class ScrubDrill implements StoreListener {
         run.idle(PERIOD);
         assertTrue(
                 visited.size() > 5 && !visited.contains(victim.file()) && !visited.contains(blob), visited::toString);
+    }
+
+    /** After a kill it repeats at most a minute, even of one long file. */
+    private void resumeInsideAFile() {
+        side.close();
+        side.files = new SimulatedDirectory();
+        side.options = side.options.segmentLength(1 << 20).scrubPeriod(Duration.ZERO);
+        side.settings = side.settings.withScrub(new ScrubSettings(0, 4 << 10));
+        side.open();
+        IntStream.range(0, 5).forEach(round -> side.putAll(400));
+        side.options = side.options.scrubPeriod(PERIOD);
+        side.reopen();
+        reads = 0;
+        run.idle(PERIOD.minusSeconds(5));
+        int ofOnePass = reads;
+        run.idle(PERIOD.dividedBy(2));
+        side.kill();
+        side.open();
+        run.idle(PERIOD.dividedBy(2));
+        assertEquals(2.05 * ofOnePass, reads, 0.15 * ofOnePass);
     }
 }
