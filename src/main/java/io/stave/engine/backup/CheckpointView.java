@@ -3,6 +3,7 @@ package io.stave.engine.backup;
 import io.stave.CheckpointFile;
 import io.stave.engine.format.blob.BlobNames;
 import io.stave.engine.format.blob.BlobReference;
+import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
@@ -12,6 +13,7 @@ import io.stave.engine.io.FileView;
 import io.stave.engine.io.ReadOnlyFiles;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreId;
+import io.stave.engine.segments.SegmentHint;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -138,8 +140,9 @@ public final class CheckpointView extends ReadOnlyFiles {
             CheckpointFile segment = identities.segment(this, listed);
             found.add(segment);
             try {
+                SegmentHint.open(this, listed).close(); // a writer may have sealed the segment later, with more records
                 found.add(identities.hint(this, HintFile.name(listed.id()), segment));
-            } catch (NoSuchFileException e) {
+            } catch (NoSuchFileException | BadHintException e) {
                 // An open rebuilds it.
             }
         }
