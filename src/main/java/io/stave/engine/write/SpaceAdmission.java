@@ -1,5 +1,6 @@
 package io.stave.engine.write;
 
+import io.stave.StoreFullException;
 import io.stave.engine.common.Failures;
 import io.stave.engine.disk.DiskSpace;
 import io.stave.engine.disk.DiskSpace.Headroom;
@@ -175,8 +176,11 @@ final class SpaceAdmission {
         }
     }
 
-    void ended(WriteGroup group) {
+    void ended(WriteGroup group, @Nullable RuntimeException failure) {
         assert lock.isHeldByCurrentThread();
         ended += group.diskBytes;
+        if (failure instanceof StoreFullException) {
+            full = true; // the leader has found less space than the admission
+        }
     }
 }

@@ -538,7 +538,7 @@ public final class WriteQueue {
             completer.execute(first);
         }
         WriteRequest ended = group.waitingBefore(others);
-        space.ended(group);
+        space.ended(group, failure);
         groups.ended(group, failure != null);
         return ended;
     }

@@ -124,6 +124,15 @@ class RefusedWritesTest {
     }
 
     @Test
+    void writeThatWasAdmittedInVainCountsAsTheFirstRefusal() {
+        var large = store.putAsync(key(1), new byte[1 << 20]);
+        disk.capacity(1 << 20);
+        directory.open(gate);
+        refusal(large);
+        assertThrows(StoreFullException.class, () -> store.putAsync(key(1), new byte[1 << 20]));
+    }
+
+    @Test
     void numbersIncludeWhatTheRecordsNeedLater() {
         directory.open(gate);
         first.join();
