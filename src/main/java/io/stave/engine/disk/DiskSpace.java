@@ -652,6 +652,14 @@ public final class DiskSpace {
         return freed || roomForOptionalFile(bytes) ? directory.path() : null;
     }
 
+    /**
+     * For a merge that has run out of space. Deletes the cache, or else the reserve file. Returns false if both are
+     * gone.
+     */
+    public boolean makeRoomForMerge() {
+        return evictCache.getAsBoolean() || release();
+    }
+
     /** Deletes the reserve file, and returns whether that freed any space. */
     public boolean release() {
         return file.shrink(Long.MAX_VALUE);

@@ -6,6 +6,7 @@ import io.stave.StoreFailedException;
 import io.stave.engine.common.RecoverableErrors.Work;
 import io.stave.engine.common.Worker;
 import io.stave.engine.format.image.KeydirImage;
+import io.stave.engine.format.image.TableFile;
 import io.stave.engine.format.manifest.History;
 import io.stave.engine.keydir.CompactKeydir;
 import io.stave.engine.lock.LockRank;
@@ -148,7 +149,9 @@ public final class ImageSaver {
             store.errorHandler.recoverable().succeeded(Work.IMAGE);
             return false;
         }
-        long bytes = load.keydir().bytes();
+        long headers = CompactKeydir.stripes()
+                * TableFile.headerLength(store.segments.list().size());
+        long bytes = headers + load.keydir().bytes();
         long keys = load.keydir().count();
         long started = Platform.nanoTime();
         boolean stillIdle = !catchUp && idle && changes.getAsLong() == changesAtTick;

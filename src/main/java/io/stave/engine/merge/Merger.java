@@ -424,7 +424,7 @@ public final class Merger {
             } catch (OutputBudget.ExceededException e) {
                 exceeded = true;
             } catch (NoSpaceException | StoreFullException e) {
-                if (!space.release()) {
+                if (!space.makeRoomForMerge()) {
                     throw e;
                 }
             }

@@ -33,6 +33,7 @@ import io.stave.engine.format.manifest.RetentionState;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.ColdReader;
 import io.stave.engine.io.CrashState;
+import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.StoreDirectory;
@@ -391,6 +392,34 @@ class KeydirImageTest {
             assertEquals(List.of(), KeydirImage.files(disk));
             StoreInternals.imageSaver(store).catchUp();
             assertEquals(List.of(), KeydirImage.files(disk));
+        }
+    }
+
+    @Test
+    void mergeThatRunsOutOfSpaceTakesThatOfTheImage() throws IOException {
+        GateDirectory gate = new GateDirectory(disk);
+        try (Stave store = Engine.open(gate, OPTIONS, INLINE)) {
+            fillAndSave(store);
+            store.delete(key(0));
+            StoreInternals.checkpoint(store, new SimulatedDirectory()); // seals the log
+            gate.rule((operation, name, position, length) -> {
+                if (operation == FileOp.WRITE && GateDirectory.segment(name) && disk.has(TableFile.name(0))) {
+                    throw new NoSpaceException(name, "No space left on device");
+                }
+            });
+            assertTrue(store.merge().bytesReclaimed() > 0);
+            assertEquals(List.of(), KeydirImage.files(disk));
+        }
+    }
+
+    @Test
+    void imageIsNotBegunIfItsListsOfSegmentsDoNotFit() {
+        GateDirectory gate = new GateDirectory(disk);
+        try (Stave store = Engine.open(gate, OPTIONS, INLINE.withImageKeys(KEYS))) {
+            IntStream.range(0, 200).forEach(i -> store.put(key(i), new byte[3000]));
+            disk.capacity(disk.used() + (1 << 20));
+            StoreInternals.imageSaver(store).catchUp();
+            assertEquals(0, gate.count(FileOp.WRITE, name -> name.startsWith("keydir")));
         }
     }
 

@@ -71,7 +71,8 @@ public final class TableFile {
         return block.getInt(PAYLOAD) != 0;
     }
 
-    private static long headerLength(long segments) {
+    /** The length of what precedes the blocks, in a store with this many segments. */
+    public static long headerLength(long segments) {
         return (SEGMENTS_OFFSET + segments * SEGMENT_LENGTH + CHECKSUM + BLOCK - 1) / BLOCK * BLOCK;
     }
 
