@@ -187,7 +187,10 @@ public final class WriteQueue {
             // Also retry if the disk was unexpectedly full: the space is measured now, other writes may have been the
             // cause, and deletes may use the reserve.
             boolean applied = request.outcome.sequences() > 0;
-            boolean mayFree = request.waitsForRoom() || request.content.hasDeletes();
+            // The leader's own refusal comes before any I/O, and does not ask what the request frees.
+            boolean unwritten = failure instanceof StoreFullException refusal
+                    && refusal.needed().isPresent();
+            boolean mayFree = unwritten || request.waitsForRoom() || request.content.hasDeletes();
             int maxRetries = !request.failedAlone ? MAX_SPACE_RETRIES : mayFree ? 1 : 0;
             boolean retry = failure instanceof StoreFullException && retries < maxRetries;
             if (failure instanceof StoreFailedException || (applied && !retry)) {

@@ -17,6 +17,7 @@ import io.stave.Options;
 import io.stave.Stave;
 import io.stave.StoreFullException;
 import io.stave.engine.Engine;
+import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
@@ -130,6 +131,22 @@ class RefusedWritesTest {
         directory.open(gate);
         refusal(large);
         assertThrows(StoreFullException.class, () -> store.putAsync(key(1), new byte[1 << 20]));
+    }
+
+    /**
+     * The put joins a group on an earlier reading of the free space. The leader takes a new one for its first append.
+     */
+    @Test
+    void putThatFreesSpaceIsMeasuredAfterTheLeaderRefusesIt() {
+        directory.open(gate);
+        store.put(key(1), new byte[3000]);
+        store.close();
+        SimulatedDirectory copy = disk.afterCrash(CrashState.everything());
+        try (Stave reopened = Engine.open(copy, MANUAL, INLINE)) {
+            copy.capacity(copy.used() + copy.free() - reopened.health().disk().spareBytes());
+            reopened.put(key(1), new byte[2000]);
+            assertThrows(StoreFullException.class, () -> reopened.put(key(2), new byte[3000]));
+        }
     }
 
     @Test
