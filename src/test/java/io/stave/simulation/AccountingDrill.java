@@ -180,8 +180,10 @@ final class AccountingDrill {
         side.open();
         side.put(0, 5_000);
         volume.fill();
-        assertNotNull(SmallVolume.refusal(
-                () -> side.store().setExpiry(side.keys.key(0), Instant.ofEpochMilli(run.millis() + 1_000_000))));
+        Instant later = Instant.ofEpochMilli(run.millis() + 1_000_000);
+        // A few may just fit.
+        assertNotNull(SmallVolume.refusal(() ->
+                IntStream.range(0, 8).forEach(i -> side.store().setExpiry(side.keys.key(0), later.plusSeconds(i)))));
         int key = SmallVolume.FIRST_FILLER;
         assertNotNull(SmallVolume.refusal(() -> side.putBatch(key, key + 6, 2_001)));
         side.putBatch(key, key + 6, 400);

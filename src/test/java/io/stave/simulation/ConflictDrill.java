@@ -38,6 +38,9 @@ final class ConflictDrill {
     /** The keys that the first attempt has read, or has found to be absent. */
     private final BitSet read = new BitSet();
 
+    /** Those that it has only looked up, and found absent. A put that is undone again leaves them as they were. */
+    private final BitSet missed = new BitSet();
+
     private final List<CompletableFuture<?>> pending = new ArrayList<>();
     private int attempts;
     private boolean touched;
@@ -101,7 +104,8 @@ final class ConflictDrill {
         run.ledger.make(
                 Check.CONFLICT,
                 () -> assertTrue(
-                        attempts == 1 ? !changed : touched, () -> attempts + " attempts after reading " + read));
+                        attempts == 1 ? !changed && !missed.intersects(present) : touched,
+                        () -> attempts + " attempts after reading " + read));
     }
 
     private void writeAsync() {
@@ -120,7 +124,7 @@ final class ConflictDrill {
             Batch batch = choice == 0 ? new Batch().dropRange(span.from(), span.to()) : new Batch().delete(span.from());
             pending.add(store.applyAsync(batch, SYNC).thenRun(() -> Arrays.fill(side.versions, key, keys.length(), 0)));
         }
-        changed |= keys.stream().anyMatch(one -> read.get(one) && (choice > 1 || present.get(one)));
+        changed |= keys.stream().anyMatch(one -> read.get(one) && !missed.get(one) && (choice > 1 || present.get(one)));
         touched |= keys.intersects(read) || (choice == 0 && read.get(keys.length()));
         present.set(key, keys.length(), choice > 1);
     }
@@ -130,6 +134,8 @@ final class ConflictDrill {
         if (dice.oneIn(4)) {
             boolean found = transaction.contains(side.keys.key(first));
             assertTrue(touched || found == present.get(first), () -> "key " + first);
+            run.log("look up " + first);
+            missed.set(first, !found && (missed.get(first) || !read.get(first)));
             read.set(first);
             return;
         }
@@ -151,8 +157,9 @@ final class ConflictDrill {
                 .toList();
         assertTrue(touched || expected.equals(found), () -> found + ", expected " + expected);
         boolean partial = found.size() == limit;
-        read.set(
-                partial && descending ? found.get(limit - 1) : first,
-                partial && !descending ? found.get(limit - 1) + 1 : end);
+        int from = partial && descending ? found.get(limit - 1) : first;
+        int to = partial && !descending ? found.get(limit - 1) + 1 : end;
+        read.set(from, to);
+        missed.clear(from, to);
     }
 }

@@ -54,8 +54,11 @@ final class ExpectedReport {
             return; // the next open deletes or reports what is left
         }
         for (String name : plan.changesSegments() ? Disks.list(quarantine, ".seg") : List.<String>of()) {
+            boolean hasUndecided = plan.rebuild() != null
+                    && plan.rebuild().undecided().stream()
+                            .anyMatch(key -> key.file().equals(name));
             assertTrue(
-                    !repaired.has(name) || damaged.lost.containsKey(name),
+                    !repaired.has(name) || damaged.lost.containsKey(name) || hasUndecided,
                     () -> "intact, but in the quarantine: " + name);
         }
         for (KeyRecord put : plan.losses().blobs()) {

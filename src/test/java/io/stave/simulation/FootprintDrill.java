@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.Batch;
 import io.stave.Changes;
 import io.stave.Snapshot;
 import io.stave.Stave;
@@ -14,6 +15,7 @@ import io.stave.engine.common.SharedHeap;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
 /** A store keeps nothing on the heap for work that has ended, however much of it there was. */
@@ -36,7 +38,8 @@ final class FootprintDrill {
         try (SideStore side = new SideStore(run, dice, KEYS)) {
             FootprintDrill drill = new FootprintDrill(run, dice, side);
             side.options = side.options.keepChanges(Duration.ZERO);
-            run.ledger.make(Check.FOOTPRINT, run.inTurn(dice, drill::repeatWork, drill::growBuffers));
+            run.ledger.make(
+                    Check.FOOTPRINT, run.inTurn(dice, drill::repeatWork, drill::growBuffers, drill::queueLargeCommit));
         }
     }
 
@@ -104,5 +107,23 @@ final class FootprintDrill {
         side.check();
         long after = measure().bytes;
         assertTrue(after - before < 90_000, () -> "the heap has grown from " + before + " to " + after + " bytes");
+    }
+
+    /** The caller of a large commit has it on the heap already, so the store's copy is not. */
+    private void queueLargeCommit() {
+        side.options = side.options.segmentLength(4 << 20).blobThreshold(1 << 20);
+        side.settings = side.settings.withLargeBytes(40_000);
+        side.open();
+        long before = measure().bytes;
+        side.slowDownFsyncs(Duration.ofSeconds(1));
+        CompletableFuture<?> first = side.putAsync(0, 10, SYNC);
+        run.idle(Duration.ofMillis(300));
+        Batch batch = new Batch();
+        IntStream.range(0, 8).forEach(i -> batch.put(new byte[] {(byte) i}, new byte[30_000]));
+        CompletableFuture<?> large = side.store().applyAsync(batch, SYNC);
+        long during = new Footprint(side.engine()).bytes;
+        Simulation.join(first);
+        Simulation.join(large);
+        assertTrue(during - before < 90_000, () -> "the heap has grown from " + before + " to " + during + " bytes");
     }
 }

@@ -90,7 +90,9 @@ final class LostDropDrill {
     private void loseControlRecords(boolean hasManifest) {
         String file = side.newest(NEW_KEY).file();
         Stored link = DamagedFiles.parse(side, side.files, file).get(0);
-        repairer.assertRepaired(check(false, link, hasManifest, true, true), side.versions);
+        for (boolean hasHint : List.of(true, false)) {
+            repairer.assertRepaired(check(false, link, hasManifest, hasHint, true), side.versions);
+        }
         repairer.assertRepaired(check(!hasManifest, first(RecordKind.DROP), hasManifest, true, true), side.versions);
     }
 

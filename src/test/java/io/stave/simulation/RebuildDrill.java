@@ -73,7 +73,8 @@ final class RebuildDrill {
     private void lostProcess() {
         boolean killed = run.either(dice);
         for (int key = 0; key < 3; key++) {
-            side.put(key, side.value(10), SYNC);
+            side.put(key, side.value(dice.of(10, BLOB_LENGTH)), SYNC); // a blob takes the id before its segment's
+
             if (killed) {
                 side.kill(); // the next open skips versions
             }

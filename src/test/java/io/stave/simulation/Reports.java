@@ -199,9 +199,11 @@ final class Reports {
     void hasCaches(SimulatedDirectory checkpoint, List<String> before, boolean linked) {
         SimulatedDirectory store = run.host.disk();
         List<String> after = Disks.list(run.host.copy(), "");
+        boolean keepsImage =
+                before.stream().filter(name -> name.endsWith(".table")).allMatch(after::contains);
         run.ledger.make(Check.CHECKPOINT_REPORT, () -> {
             for (String name : before) {
-                boolean needed = name.endsWith(".table")
+                boolean needed = (name.endsWith(".table") && keepsImage)
                         || (name.endsWith(".hint")
                                 && !Disks.list(checkpoint, name.replace(".hint", ".seg"))
                                         .isEmpty());

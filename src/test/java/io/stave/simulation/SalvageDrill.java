@@ -147,7 +147,11 @@ final class SalvageDrill implements SalvagedRestore.Progress {
         side.reopen();
         side.store().merge();
         SimulatedDirectory backup = side.checkpoint();
-        String name = side.newest(1).file();
+        String name = Disks.list(backup, ".seg").stream()
+                .filter(file ->
+                        side.records(backup, file).stream().anyMatch(record -> record.sequence() == side.versions[1]))
+                .findAny()
+                .orElseThrow();
         List<Stored> copies = DamagedFiles.parse(side, backup, name).stream()
                 .filter(record -> record.kind() == RecordKind.DICTIONARY)
                 .toList();

@@ -265,5 +265,13 @@ final class ScrubDrill implements StoreListener {
         side.open();
         run.idle(PERIOD.dividedBy(2));
         assertEquals(2.05 * ofOnePass, reads, 0.15 * ofOnePass);
+
+        run.idle(Duration.ofMinutes(2));
+        side.close();
+        run.scheduler.shiftClock(PERIOD.toMillis());
+        reads = 0;
+        side.open();
+        run.idle(Duration.ofSeconds(4));
+        assertTrue(reads > 0.7 * ofOnePass, "it catches up too slowly");
     }
 }
