@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.Compression;
 import io.stave.CorruptionException;
 import io.stave.MergePolicy;
 import io.stave.StoreListener;
@@ -20,6 +21,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -68,7 +71,8 @@ final class ScrubDrill implements StoreListener {
                             drill::restartOften,
                             drill::catchUp,
                             drill::skipKnown,
-                            drill::resumeInsideAFile));
+                            drill::resumeInsideAFile,
+                            drill::convertOnceIntact));
         }
     }
 
@@ -273,5 +277,20 @@ final class ScrubDrill implements StoreListener {
         side.open();
         run.idle(Duration.ofSeconds(4));
         assertTrue(reads > 0.7 * ofOnePass, "it catches up too slowly");
+    }
+
+    /** Merges pass over a segment that is marked as damaged, and come back to it when it turns out to be intact. */
+    private void convertOnceIntact() {
+        side.close();
+        Set<Long> all = Disks.manifest(side.files).segments().stream()
+                .map(ListedSegment::id)
+                .collect(Collectors.toSet());
+        Disks.editManifest(side.files, manifest -> manifest.withDamage(all, List.of()));
+        side.options = side.options.mergePolicy(PolicyDrill.LAX).compression(Compression.ZSTD);
+        side.open();
+        run.idle(Duration.ofMinutes(1));
+        assertTrue(Disks.manifest(side.files).segments().stream()
+                .allMatch(segment -> segment.compression().isCompressed()));
+        side.check();
     }
 }

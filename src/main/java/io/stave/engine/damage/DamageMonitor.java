@@ -128,7 +128,9 @@ public final class DamageMonitor {
         try {
             String suspect = suspects.poll();
             if (suspect != null) {
-                Verdict unused = verify(suspect);
+                if (verify(suspect) == Verdict.INTACT) {
+                    merges.start(); // they have passed over it so far
+                }
                 return 0;
             }
             save();
