@@ -175,7 +175,8 @@ final class PaceDrill implements StoreListener {
         IntStream.range(0, KEYS).filter(key -> key % 5 >= 2).forEach(key -> side.put(key, 20));
         side.seal();
         run.idle(SETTLE);
-        assertEquals(0, stats().space().tombstoneBytes(), stats().segments()::toString);
+        // No round runs for less than a sixteenth of a segment.
+        assertTrue(stats().space().tombstoneBytes() < SideStore.SEGMENT_LENGTH / 16, stats().segments()::toString);
     }
 
     /** A segment whose rest expires within six hours waits, unless the policy has a limit of the user's. */

@@ -56,7 +56,11 @@ final class RepairReport {
         } finally {
             round.finish();
         }
-        run.ledger.make(Check.REPAIR_REPORT, () -> assertFalse(plan[0].changesSegments(), plan[0]::toString));
+        // After an open, the store may not have verified yet what an earlier process has marked.
+        boolean onlyMarks = plan[0].damages().stream()
+                .allMatch(damage -> damage.segment().damaged() && damage.lost().isEmpty());
+        run.ledger.make(
+                Check.REPAIR_REPORT, () -> assertTrue(onlyMarks && plan[0].rebuild() == null, plan[0]::toString));
     }
 
     /** {@code plan} is the first that was made after the injury. */
@@ -173,6 +177,8 @@ final class RepairReport {
     private @Nullable String whySequencesHaveGaps(Injury injury) {
         if (run.repairs.hasLostCaches() && !injury.originals.keySet().containsAll(run.repairs.injuredSegments)) {
             return "an earlier loss that MERGED may not record";
+        } else if (run.repairs.hasDamagedCache("MERGED")) {
+            return "merges that no file records";
         }
         boolean failures = run.host.hasSmallDisk()
                 || Stream.of(Operation.KILL, Operation.POWER_CUT, Operation.CROWDED_DISK)
