@@ -6,11 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.CheckpointOptions;
 import io.stave.CorruptionException;
 import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.Stave;
 import io.stave.WriteOptions;
+import io.stave.engine.format.segment.SegmentHeader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -21,6 +23,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
@@ -332,5 +335,24 @@ class RepairTest {
 
         crashed.expected.keySet().removeAll(List.of("torn", "old5"));
         crashed.assertIntact();
+    }
+
+    @Test
+    void backupSuppliesASegmentOfWhichOnlyTheHeaderIsLeft() throws IOException {
+        SampleStore sample = new SampleStore(directory.resolve("sample"));
+        sample.fill("old");
+        Path backup = directory.resolve("backup");
+        try (Stave store = sample.open()) {
+            sample.put(store, "last", "the only record");
+            store.checkpoint(backup, CheckpointOptions.defaults().link(false));
+        }
+        Path segment = sample.fileWith(".seg", "the only record");
+        Files.write(segment, Arrays.copyOf(Files.readAllBytes(segment), SegmentHeader.LENGTH));
+        Files.delete(Path.of(segment.toString().replace(".seg", ".hint")));
+        Files.delete(sample.path.resolve("MANIFEST"));
+
+        sample.run(0, "repair", "--from", backup.toString());
+
+        sample.assertIntact();
     }
 }

@@ -63,5 +63,7 @@ public record Rebuild(
     }
 
     /** A segment that is not part of the store, and why. */
-    public record Leftover(String file, String reason) {}
+    public record Leftover(String file, String reason) {
+        static final String NO_RECORDS = "it has no intact records";
+    }
 }

@@ -324,7 +324,7 @@ final class RebuildInspection {
         boolean onlyDrops = salvage.kept() == 0 && scanned.entry.maxSequence() > 0;
         boolean redundant = duplicates.size() == salvage.kept() && !onlyDrops;
         if (redundant && (scanned.damage == null || (!segment.isSealed() && !segment.isLog()))) {
-            String why = salvage.kept() == 0 ? "it has no intact records" : "older segments have all its records";
+            String why = salvage.kept() == 0 ? Rebuild.Leftover.NO_RECORDS : "older segments have all its records";
             leftovers.add(new Rebuild.Leftover(segment.name(), why));
             if (salvage.kept() == 0 && !salvage.lost().isEmpty()) {
                 unreadable.add(new LostDrops.Missing(segment.id(), segment.name()));

@@ -190,7 +190,7 @@ final class SegmentCopies {
                 for (ListedSegment listed : manifest.segments()) {
                     String name = SegmentNames.segment(listed.id());
                     if (store.exists(name)
-                            ? isUnreadable(name, plan) || isCutShort(listed, files, plan)
+                            ? hasNoRecords(name, plan.rebuild()) || isCutShort(listed, files, plan)
                             : isNeeded(listed, plan, files.merged())) {
                         Copy.Content content = () -> generation.files().open(name);
                         copies.add(new Copy(
@@ -219,8 +219,11 @@ final class SegmentCopies {
         return false;
     }
 
-    private static boolean isUnreadable(String name, RepairPlan plan) {
-        return plan.rebuild() != null && plan.rebuild().unreadable().contains(name);
+    /** One that was cut off after its header looks unused. */
+    private static boolean hasNoRecords(String name, @Nullable Rebuild rebuild) {
+        return rebuild != null
+                && (rebuild.unreadable().contains(name)
+                        || rebuild.leftovers().contains(new Rebuild.Leftover(name, Rebuild.Leftover.NO_RECORDS)));
     }
 
     /** Nothing else shows that a merge's output was cut between two records, if its hint is gone too. */
