@@ -291,9 +291,11 @@ final class Generations {
         boolean unproven = injury.hasLostManifest() ? injury.hasLostSegment() : !knowsStore && injury.mayHaveLostDrop();
         if (unproven && run.hasReached(Milestone.FORKED)) {
             run.ledger.skip(Check.MENDED, "no file that tells this fork from the others");
-            return;
+        } else if (injury.looksTorn()) {
+            run.ledger.skip(Check.MENDED, "damage that passes for a torn write");
+        } else {
+            checkMended(repaired);
         }
-        checkMended(repaired);
     }
 
     void checkMended(Value[] repaired) {

@@ -24,6 +24,7 @@ final class Injury {
     private boolean losesSegment;
     private boolean staleManifest;
     private boolean mayHaveLostDrop;
+    private boolean looksTorn;
     private final BitSet held = new BitSet();
     private final BitSet afterCut = new BitSet();
 
@@ -96,6 +97,11 @@ final class Injury {
     /** False if a hint shows that the lost bytes were the record of a key. */
     boolean mayHaveLostDrop() {
         return mayHaveLostDrop;
+    }
+
+    /** Whether no sync marker follows the damage in an unsealed segment, so that it passes for a torn write. */
+    boolean looksTorn() {
+        return looksTorn;
     }
 
     /** Whether the damaged record or the deleted file applies to this key. */
@@ -207,6 +213,9 @@ final class Injury {
         SegmentRecord victim = dice.among(dice.among(List.copyOf(byKind.values())));
         lose(victim);
         cutFrom(name, victim);
+        looksTorn |= !Disks.isSealed(files, name)
+                && records.stream()
+                        .noneMatch(later -> later.kind() == RecordKind.SYNC_MARKER && later.offset() > victim.offset());
         int offset = victim.offset() + dice.below(victim.length());
         run.log("flip byte " + offset + " of " + name + ", in " + victim);
         files.flip(name, offset);
