@@ -12,6 +12,7 @@ import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.Stave;
 import io.stave.WriteOptions;
+import io.stave.backup.Backups;
 import io.stave.engine.format.segment.SegmentHeader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -354,5 +355,33 @@ class RepairTest {
         sample.run(0, "repair", "--from", backup.toString());
 
         sample.assertIntact();
+    }
+
+    /** The history of a rebuilt MANIFEST does not know the earlier writes, and no hint names the lost one. */
+    @Test
+    void restoredStoreTakesARecordFromBeforeARebuildFromItsBackup() throws IOException {
+        SampleStore original = new SampleStore(directory.resolve("original"));
+        original.fill("old");
+        Files.delete(original.path.resolve("MANIFEST"));
+        original.run(0, "repair");
+        Path backup = directory.resolve("backup");
+        try (Stave store = original.open()) {
+            original.put(store, "new", "after the rebuild");
+        }
+        Backups backups = Backups.open(backup);
+        backups.create(original.path);
+        SampleStore restored = new SampleStore(directory.resolve("restored"));
+        backups.restore(restored.path);
+        restored.expected.putAll(original.expected);
+        try (Stave store = restored.open()) {
+            restored.put(store, "old4", "makes garbage");
+            store.merge();
+        }
+        Files.delete(
+                Path.of(restored.damage(".seg", "value of old5;").toString().replace(".seg", ".hint")));
+
+        restored.run(0, "repair", "--from", backup.toString());
+
+        restored.assertIntact();
     }
 }

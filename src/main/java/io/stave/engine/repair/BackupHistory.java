@@ -72,9 +72,11 @@ final class BackupHistory {
         return backup != null && own.history().sharesWith(backup.history(), sequence);
     }
 
-    /** Whether it is shared, or nothing suggests otherwise. */
+    /** Whether it is shared, or nothing suggests otherwise. A shared end vouches for what precedes a rebuild too. */
     boolean isOwn(long sequence) {
-        return isShared(sequence) || (isOfStore() && !hasDiverged(sequence) && !mayBeForked(sequence));
+        return isShared(sequence)
+                || (backup != null && isShared(backup.lastSealedSequence()))
+                || (isOfStore() && !hasDiverged(sequence) && !mayBeForked(sequence));
     }
 
     /** Whether both histories prove that a sequence stands for different writes. */
