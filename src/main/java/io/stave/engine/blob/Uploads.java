@@ -74,6 +74,9 @@ final class Uploads {
                 blobs.delete(BlobNames.upload(id));
                 blobs.delete(id);
                 throw blobs.failed("beginning an upload", e);
+            } catch (Error e) {
+                CloseHelper.quietClose(output);
+                throw e;
             }
         } finally {
             mutex.unlock();

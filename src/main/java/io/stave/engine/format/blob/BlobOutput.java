@@ -55,7 +55,7 @@ public final class BlobOutput implements Closeable {
             FileHeader.writeChecksum(header);
             file.write(header, 0);
             return new BlobOutput(directory, storeId, id, chunkLength, file);
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException | Error e) {
             file.close();
             throw e;
         }

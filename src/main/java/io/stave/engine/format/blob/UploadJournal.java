@@ -103,7 +103,7 @@ public final class UploadJournal implements Closeable {
             head.putLong(createdAt).putInt(chunkLength).putInt(key.length).put(key);
             journal.append(head);
             return journal;
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException | Error e) {
             file.close();
             throw e;
         }
