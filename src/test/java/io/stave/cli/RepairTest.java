@@ -384,4 +384,27 @@ class RepairTest {
 
         restored.assertIntact();
     }
+
+    /** The backup's segments are not lost ones, and would bring the deleted keys back (I6). */
+    @Test
+    void manifestFromBeforeAMergeWithoutOutputIsRebuilt() throws IOException {
+        SampleStore sample = new SampleStore(directory.resolve("sample"));
+        Path backup = directory.resolve("backup");
+        try (Stave store = sample.open()) {
+            sample.put(store, "key", "value");
+            store.checkpoint(backup);
+            sample.delete(store, "key");
+        }
+        byte[] earlier = Files.readAllBytes(sample.path.resolve("MANIFEST"));
+        try (Stave store = sample.open()) {
+            store.merge();
+        }
+        Files.write(sample.path.resolve("MANIFEST"), earlier);
+
+        SampleStore.assertContains("a later merge has removed", sample.run(0, "repair", "--from", backup.toString()));
+
+        try (Stave store = sample.open()) {
+            assertEquals(0, store.stats().keys());
+        }
+    }
 }

@@ -54,10 +54,25 @@ final class ManifestCheck {
                 List<String> unlisted = unlistedWithData(directory, manifest);
                 if (!unlisted.isEmpty() && !directory.exists(StoreFiles.CHECKPOINT_UPDATE)) {
                     return "it lists " + name + ", which is missing, but not " + unlisted.get(0);
+                } else if (isOutdatedByMerges(manifest, files)) {
+                    return "it lists " + name + ", which a later merge has removed";
                 }
             }
         }
         return null;
+    }
+
+    /** Whether the sealed segments are exactly those of a newer list. A merge that keeps no record has no output. */
+    private static boolean isOutdatedByMerges(Manifest manifest, SegmentDiscovery files) {
+        Manifest merged = files.merged();
+        return merged != null
+                && merged.storeId().equals(manifest.storeId())
+                && merged.generation() > manifest.generation()
+                && merged.segments().stream()
+                        .allMatch(
+                                listed -> !listed.isSealed() || files.segments().containsKey(listed.id()))
+                && files.segments().keySet().stream()
+                        .allMatch(id -> merged.segment(id).isPresent());
     }
 
     /** Returns the unlisted segments that are not empty. They may have copies of records that listed ones have lost. */
