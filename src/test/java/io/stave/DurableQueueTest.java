@@ -172,7 +172,8 @@ class DurableQueueTest extends QueueFixture {
     @Test
     void corruptElementDoesNotHoldUpTheNext() throws IOException {
         add("damaged", "a");
-        String segment = "0000000000000001.seg";
+        store.merge(); // a scan needs the hint to pass a corrupt record
+        String segment = store.stats().segments().get(0).fileName();
         disk.flip(segment, new String(disk.content(segment), StandardCharsets.ISO_8859_1).indexOf("damaged"));
         Exception failure = assertThrows(UnreadableElementException.class, queue::poll);
         assertInstanceOf(CorruptionException.class, failure.getCause());

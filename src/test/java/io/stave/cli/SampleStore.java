@@ -120,7 +120,9 @@ final class SampleStore {
         SampleStore copy = new SampleStore(Files.createDirectory(path.resolveSibling(name)));
         copy.expected.putAll(expected);
         for (Path file : files("")) {
-            copy.copyIn(file);
+            if (!file.toString().endsWith(".tmp")) { // an open store may rename it meanwhile
+                copy.copyIn(file);
+            }
         }
         return copy;
     }
