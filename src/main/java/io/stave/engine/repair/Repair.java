@@ -51,7 +51,7 @@ import org.jspecify.annotations.Nullable;
  *       which a backup has an intact {@link Copy}.
  *   <li>Write the valid records of damaged segments, and those that {@link SpareSegments} and {@link BackupRecords}
  *       supply, to new segments, and sync them.
- *   <li>If the MANIFEST is rebuilt, durably delete all hints, whose filters depend on the old secret.
+ *   <li>If the MANIFEST is rebuilt, record the new list in {@code MERGED}, and then durably delete all hints, whose filters depend on the old secret.
  *   <li>Install a MANIFEST that lists the new segments instead.
  *   <li>Delete the replaced files, and write the missing hints.
  * </ol>
@@ -299,11 +299,10 @@ public final class Repair {
         }
         List<Drop> unfinished = reserved.drops() == null && drops.isEmpty() ? null : rehome(segments);
         directory.forceNames();
+        Manifest repaired = reserved.withSegments(segments).withDrops(unfinished).withLosses(losses(plan, leaving));
         if (plan.rebuild() != null) {
-            prepareForNewManifest();
+            prepareForNewManifest(repaired);
         }
-        Manifest repaired =
-                reserved.withSegments(segments).withDrops(unfinished).withLosses(losses(plan, leaving));
         ManifestFile.install(directory, repaired);
         MergedFile.write(directory, repaired, repaired.segmentIdCeiling());
         segments.forEach(listed -> leaving.remove(SegmentNames.segment(listed.id()))); // an output may reuse a name
@@ -341,10 +340,12 @@ public final class Repair {
     }
 
     /** A filter under another secret has false negatives, and a merge would drop tombstones that are needed (I6). */
-    private void prepareForNewManifest() throws IOException {
+    private void prepareForNewManifest(Manifest repaired) throws IOException {
         for (ListedSegment segment : plan.manifest().segments()) {
             directory.force(SegmentNames.segment(segment.id())); // a killed writer may not have synced it
         }
+        // Without the hints, only this tells a repeated repair which segments are sealed (I10).
+        MergedFile.write(directory, repaired, repaired.segmentIdCeiling());
         for (String name : directory.list()) {
             if (name.endsWith(HintFile.SUFFIX) && StoreFiles.isOurs(name)) {
                 directory.delete(name);

@@ -1,5 +1,9 @@
 package io.stave.engine.repair;
 
+import io.stave.engine.support.Background;
+import io.stave.engine.common.EngineSettings;
+import io.stave.engine.support.GateDirectory;
+import io.stave.Durability;
 import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -73,13 +77,7 @@ class InterruptedRepairTest {
         boolean finished = false;
         for (int operation = 0; !finished; operation++) {
             SimulatedDirectory disk = damaged.afterCrash(CrashState.everything());
-            disk.dieAt(operation);
-            try {
-                SimulatedRepair.run(disk, new SimulatedDirectory());
-                finished = true;
-            } catch (IOException | UncheckedIOException e) {
-                assertTrue(disk.isDead(), e::toString);
-            }
+            finished = repairsBefore(operation, disk);
             for (CrashState state :
                     List.of(CrashState.syncedOnly(), CrashState.everything(), CrashState.random(operation))) {
                 SimulatedDirectory again = disk.afterCrash(state);
@@ -114,18 +112,55 @@ class InterruptedRepairTest {
         boolean finished = false;
         for (int operation = 0; !finished; operation++) {
             SimulatedDirectory disk = damaged.afterCrash(CrashState.everything());
-            disk.dieAt(operation);
-            try {
-                SimulatedRepair.run(disk, new SimulatedDirectory());
-                finished = true;
-            } catch (IOException | UncheckedIOException e) {
-                assertTrue(disk.isDead(), e::toString);
-            }
+            finished = repairsBefore(operation, disk);
             SimulatedDirectory again = disk.afterCrash(CrashState.everything());
             SimulatedRepair.run(again, new SimulatedDirectory());
             try (Stave store = Engine.open(again, OPTIONS, INLINE)) {
                 assertEquals(Set.of(2), Keys.contents(store).keySet(), "after operation " + operation);
             }
+        }
+    }
+
+    /** The second segment has no sync marker, so only the hints show that damage in the first is no torn write. */
+    @Test
+    void sealedSegmentsStaySealedOnceARebuildHasDeletedTheirHints() throws IOException {
+        SimulatedDirectory running = new SimulatedDirectory();
+        SimulatedDirectory damaged;
+        GateDirectory gates = new GateDirectory(running);
+        try (Stave store = Engine.open(gates, OPTIONS.durability(Durability.OS), EngineSettings.DEFAULT)) {
+            store.put(Keys.key(0), Keys.value(0, 900));
+            GateDirectory.Gate seal = gates.hold(GateDirectory.FileOp.FORCE, SegmentNames.segment(1)::equals);
+            for (int key = 1; key < 10; key++) {
+                store.put(Keys.key(key), Keys.value(key, 900));
+            }
+            gates.open(seal);
+            Background.await(() -> running.has(HintFile.name(2)));
+            damaged = running.afterCrash(CrashState.everything());
+        }
+        damaged.delete(SegmentNames.segment(3));
+        damaged.delete(ManifestFile.NAME);
+        damaged.flip(SegmentNames.segment(1), 300);
+        boolean finished = false;
+        for (int operation = 0; !finished; operation++) {
+            SimulatedDirectory disk = damaged.afterCrash(CrashState.everything());
+            finished = repairsBefore(operation, disk);
+            SimulatedDirectory again = disk.afterCrash(CrashState.everything());
+            SimulatedRepair.run(again, new SimulatedDirectory());
+            try (Stave store = Engine.open(again, OPTIONS, INLINE)) {
+                assertEquals(7, Keys.contents(store).size(), "after operation " + operation);
+            }
+        }
+    }
+
+    /** Returns whether a repair finishes before the disk dies at this operation. */
+    private static boolean repairsBefore(int operation, SimulatedDirectory disk) {
+        disk.dieAt(operation);
+        try {
+            SimulatedRepair.run(disk, new SimulatedDirectory());
+            return true;
+        } catch (IOException | UncheckedIOException e) {
+            assertTrue(disk.isDead(), e::toString);
+            return false;
         }
     }
 }
