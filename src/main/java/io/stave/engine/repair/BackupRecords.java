@@ -87,7 +87,7 @@ final class BackupRecords {
     }
 
     private boolean isIncomplete() {
-        return !wanted.isEmpty() || !gaps.isEmpty();
+        return !wanted.isEmpty() || !gaps.isEmpty() || !plan.mayHaveHeldDrops().isEmpty();
     }
 
     private void findWhatIsLost() throws IOException {
@@ -150,10 +150,28 @@ final class BackupRecords {
                 }
             }
         }
+        if (manifest != null && !onlyWanted) {
+            manifest.unfinishedDrops().stream()
+                    .filter(drop -> isLost(drop) && history.isOwn(drop.sequence()))
+                    .forEach(this::take);
+        }
         // An older backup has nothing more for a gap, except for garbage.
         if (whole && own && !onlyWanted && !history.isFork()) {
             gaps.clear();
         }
+    }
+
+    /** Hints do not list drops, so one can be lost where there is no gap. */
+    private boolean isLost(Drop drop) {
+        return plan.ownDamages().stream()
+                .filter(damage -> damage.segment().id() == drop.segmentId())
+                .flatMap(damage -> damage.lost().stream())
+                .anyMatch(range -> range.from() < drop.offset() + drop.length() && drop.offset() < range.to());
+    }
+
+    /** Without a home, it gets a new one. The store's segment of this id may lack its record. */
+    private void take(Drop drop) {
+        drops.put(drop.sequence(), new Drop(drop.range(), drop.silent(), drop.sequence(), NO_HOME, 0));
     }
 
     private boolean mayHaveLostRecords(Generation generation, ListedSegment segment) {
@@ -192,8 +210,7 @@ final class BackupRecords {
         }
         for (Drop drop : salvage.drops()) {
             if (!onlyWanted && gapAt(drop.sequence()) != null && history.isOwn(drop.sequence())) {
-                // Without a home, it gets a new one. The store's segment of this id may lack its record.
-                drops.put(drop.sequence(), new Drop(drop.range(), drop.silent(), drop.sequence(), NO_HOME, 0));
+                take(drop);
             }
         }
         if (salvage.kept() > skipped.size()) {

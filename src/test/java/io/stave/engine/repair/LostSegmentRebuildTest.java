@@ -1,5 +1,7 @@
 package io.stave.engine.repair;
 
+import io.stave.engine.format.segment.Drop;
+import java.util.Set;
 import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -186,5 +188,32 @@ class LostSegmentRebuildTest {
         SimulatedRepair.run(disk, quarantine);
 
         assertArrayEquals(hint, quarantine.content(HintFile.name(1)));
+    }
+
+    /** The hint names all lost keys, but no drop. */
+    @Test
+    void dropThatIsDamagedInBothCopiesComesFromTheManifestOfTheBackup() throws IOException {
+        SimulatedDirectory running = new SimulatedDirectory();
+        SimulatedDirectory backup = new SimulatedDirectory();
+        SimulatedDirectory damaged;
+        try (Stave store = Engine.open(running, Options.defaults().mergePolicy(MergePolicy.manual()), INLINE)) {
+            store.put(Keys.key(1), Keys.value(1, 100));
+            store.dropPrefix(Keys.key(1));
+            store.put(Keys.key(2), Keys.value(2, 100));
+            StoreInternals.checkpoint(store, backup);
+            damaged = running.afterCrash(CrashState.everything());
+        }
+        backup = backup.afterCrash(CrashState.everything());
+        Drop drop = ManifestFile.read(backup).unfinishedDrops().get(0);
+        for (SimulatedDirectory copy : List.of(damaged, backup)) {
+            copy.flip(SegmentNames.segment(drop.segmentId()), (int) drop.offset());
+        }
+        damaged.delete(ManifestFile.NAME);
+
+        SimulatedRepair.run(damaged, new SimulatedDirectory(), List.of(new Generation("1", backup)), plan -> {});
+
+        try (Stave store = Engine.open(damaged, Options.defaults(), INLINE)) {
+            assertEquals(Set.of(2), Keys.contents(store).keySet());
+        }
     }
 }
