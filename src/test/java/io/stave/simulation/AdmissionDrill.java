@@ -155,7 +155,6 @@ final class AdmissionDrill {
         side.put(11, 100);
         side.put(12, 100);
         volume.fill();
-        // The blob comes first, since it renews the reading of the free space.
         assertNotNull(SmallVolume.refusal(() -> side.put(20, 5_000)), "a blob");
         assertNotNull(SmallVolume.refusal(() -> side.put(0, 1_600)), "a compressed value grows");
         side.put(0, 600);

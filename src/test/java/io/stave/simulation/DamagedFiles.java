@@ -126,18 +126,20 @@ final class DamagedFiles {
 
     /** Without the MANIFEST, the hint of a missing segment counts only if another file shows that its store is this. */
     private boolean isAttributed(String segment) {
+        return files.has(segment) || isWriterKnown(segment) || manifest.origins().isEmpty();
+    }
+
+    private boolean isWriterKnown(String segment) {
         StoreId writer = listed(segment).storeId();
         Predicate<String> isOfWriter = name -> {
             ByteBuffer header = SegmentRecord.content(files, name);
             return header.limit() >= FileHeader.LENGTH
                     && FileHeader.storeId(header).equals(writer);
         };
-        return files.has(segment)
-                || (files.has("MERGED") && manifest.storeId().equals(writer))
+        return (files.has("MERGED") && manifest.storeId().equals(writer))
                 || Stream.of(".seg", ".blob")
                         .flatMap(kind -> Disks.list(files, kind).stream())
-                        .anyMatch(isOfWriter)
-                || manifest.origins().isEmpty();
+                        .anyMatch(isOfWriter);
     }
 
     /** Whether damage in this segment can look like a torn write, at which the log ends. */
@@ -213,6 +215,15 @@ final class DamagedFiles {
             Stored copy = dice.of(records.get(0), records.get(records.size() - 1));
             if (!isLost(copy)) {
                 overwrite(name, copy.end() - 1, copy.end());
+            }
+        }
+    }
+
+    /** Checksums depend on the store id. If no file has that any more, the records are as good as overwritten. */
+    void destroyUnverifiable() {
+        for (String name : List.copyOf(lostHeaders)) {
+            if (lostManifest && files.has(name) && !files.has(hint(name)) && !isWriterKnown(name)) {
+                overwrite(name, 0, Disks.read(files, name).length);
             }
         }
     }

@@ -1,5 +1,7 @@
 package io.stave.simulation;
 
+import io.stave.engine.segments.Drops;
+import io.stave.engine.common.KeyBytes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -138,6 +140,7 @@ final class RepairCase {
                 damaged.damageSegment(name);
             }
         }
+        damaged.destroyUnverifiable();
     }
 
     private boolean offersDiverged() {
@@ -337,6 +340,10 @@ final class RepairCase {
         }
         if (side.drops && damaged.lostManifest && version == 0 && expected.versions[key] != side.versions[key]) {
             return true; // MERGED may list a drop that hides the older value
+        }
+        Drops listed = Drops.of(damaged.manifest.unfinishedDrops(), 0);
+        if (version == 0 && listed.hide(KeyBytes.of(side.keys.key(key)), expected.versions[key])) {
+            return true; // the MANIFEST may still list a drop whose record has been merged away
         }
         if (!backups.isEmpty() && offersDiverged() && expected.isLost(key) && version == side.versions[key]) {
             return true;

@@ -101,6 +101,8 @@ final class SmallVolume {
             long spare = spare();
             if (spare > REMAINDER) {
                 refusal(() -> side.put(nextFiller++, (int) spare - REMAINDER));
+            } else { // the store may still rely on an earlier reading of the free space
+                refusal(() -> IntStream.range(0, 8).forEach(i -> side.put(nextFiller++, FILLER_LENGTH)));
             }
             run.idle(Duration.ofSeconds(3));
         } while (spare() > REMAINDER);
