@@ -187,11 +187,15 @@ final class SegmentCopies {
                     && !hasOtherHeader(store, generation, manifest)) {
                 SegmentDiscovery files = SegmentDiscovery.of(store).withNewestList();
                 List<Copy> copies = new ArrayList<>();
+                SequenceSet own = new SequenceSet();
+                if (files.merged() == null) {
+                    plan.walk(store, file -> record -> own.add(record.sequence()));
+                }
                 for (ListedSegment listed : manifest.segments()) {
                     String name = SegmentNames.segment(listed.id());
                     if (store.exists(name)
                             ? hasNoRecords(name, plan.rebuild()) || isCutShort(listed, files, plan)
-                            : isNeeded(listed, plan, files.merged())) {
+                            : isNeeded(listed, plan, files.merged()) && !hasAny(own, generation, listed)) {
                         Copy.Content content = () -> generation.files().open(name);
                         copies.add(new Copy(
                                 name,
@@ -241,12 +245,19 @@ final class SegmentCopies {
     private static boolean isNeeded(ListedSegment absent, RepairPlan plan, @Nullable Manifest merged) {
         if (plan.damages().stream().anyMatch(damage -> damage.segment().id() == absent.id())) {
             return false; // its digest is known, and this copy has another
-        } else if (merged != null) {
-            return merged.segment(absent.id()).isPresent()
-                    || absent.minSequence() > ManifestEditor.lastKnownSequence(merged);
         }
-        return plan.manifest().segments().stream()
-                .noneMatch(
-                        own -> own.minSequence() <= absent.maxSequence() && absent.minSequence() <= own.maxSequence());
+        return merged == null
+                || merged.segment(absent.id()).isPresent()
+                || absent.minSequence() > ManifestEditor.lastKnownSequence(merged);
+    }
+
+    /** Without {@code MERGED}, only a copied record shows that a segment was merged. An output's range does not. */
+    private static boolean hasAny(SequenceSet own, Generation generation, ListedSegment absent) throws IOException {
+        boolean[] found = {false};
+        if (own.size() > 0 && generation.files().exists(SegmentNames.segment(absent.id()))) {
+            new Salvage(generation.files(), absent.maxSequence(), absent, absent.length())
+                    .walk(record -> found[0] |= own.contains(record.sequence()));
+        }
+        return found[0];
     }
 }

@@ -1,5 +1,7 @@
 package io.stave.engine.repair;
 
+import io.stave.engine.segments.MergedFile;
+import io.stave.SegmentStats;
 import io.stave.engine.format.segment.Drop;
 import java.util.Set;
 import static io.stave.engine.support.TestSettings.INLINE;
@@ -214,6 +216,36 @@ class LostSegmentRebuildTest {
 
         try (Stave store = Engine.open(damaged, Options.defaults(), INLINE)) {
             assertEquals(Set.of(2), Keys.contents(store).keySet());
+        }
+    }
+
+    @Test
+    void segmentWithinTheRangeOfAnOutputComesFromTheBackupWithoutMerged() throws IOException {
+        SimulatedDirectory running = new SimulatedDirectory();
+        SimulatedDirectory backup = new SimulatedDirectory();
+        SimulatedDirectory damaged;
+        try (Stave store = Engine.open(running, Options.defaults().mergePolicy(MergePolicy.manual()), INLINE)) {
+            for (int key = 0; key < 3; key++) {
+                store.put(Keys.key(key), Keys.value(key, 100));
+                StoreInternals.checkpoint(store, backup = new SimulatedDirectory());
+            }
+            List<Long> ids = store.stats().segments().stream().map(SegmentStats::id).toList();
+            store.merge(List.of(ids.get(0), ids.get(2)));
+            damaged = running.afterCrash(CrashState.everything());
+            assertTrue(damaged.delete(SegmentNames.segment(ids.get(1))));
+            assertTrue(damaged.delete(HintFile.name(ids.get(1))));
+        }
+        damaged.delete(ManifestFile.NAME);
+        damaged.delete(MergedFile.NAME);
+
+        SimulatedRepair.run(
+                damaged,
+                new SimulatedDirectory(),
+                List.of(new Generation("1", backup.afterCrash(CrashState.everything()))),
+                plan -> {});
+
+        try (Stave store = Engine.open(damaged, Options.defaults(), INLINE)) {
+            assertEquals(Set.of(0, 1, 2), Keys.contents(store).keySet());
         }
     }
 }
