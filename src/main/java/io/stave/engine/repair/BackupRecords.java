@@ -1,5 +1,6 @@
 package io.stave.engine.repair;
 
+import io.stave.engine.segments.MergedFile;
 import io.stave.CorruptionException;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintReader;
@@ -97,7 +98,7 @@ final class BackupRecords {
                 gaps.add(gap(damage.segment()));
             }
         }
-        if (plan.rebuild() != null && plan.rebuild().missingSegments() > 0) {
+        if (lacksSegments(plan.rebuild())) {
             gaps.add(new Gap(1, plan.manifest().sequenceCeiling(), false));
         }
         if (!gaps.isEmpty()) {
@@ -106,6 +107,12 @@ final class BackupRecords {
                     .filter(record -> !wanted.contains(record.version()))
                     .forEach(record -> present.add(record.version()));
         }
+    }
+
+    /** Without {@code MERGED}, nothing shows whether an unreadable segment was part of the store. */
+    private boolean lacksSegments(@Nullable Rebuild rebuild) {
+        return rebuild != null
+                && (rebuild.missingSegments() > 0 || (!rebuild.unreadable().isEmpty() && MergedFile.read(store) == null));
     }
 
     /** A rebuild does not know the sequences of a damaged segment. */

@@ -248,4 +248,37 @@ class LostSegmentRebuildTest {
             assertEquals(Set.of(0, 1, 2), Keys.contents(store).keySet());
         }
     }
+
+    /** The other output has a record of the input, so that input counts as merged. */
+    @Test
+    void recordsOfAnUnreadableOutputComeFromTheBackupWithoutMerged() throws IOException {
+        SimulatedDirectory running = new SimulatedDirectory();
+        SimulatedDirectory backup = new SimulatedDirectory();
+        Options options = Options.defaults().mergePolicy(MergePolicy.manual()).segmentLength(4096);
+        long output;
+        try (Stave store = Engine.open(running, options, INLINE)) {
+            store.put(Keys.key(0), Keys.value(0, 600));
+            for (int key = 0; key < 11; key++) {
+                store.put(Keys.key(key), Keys.value(key, 600));
+            }
+            StoreInternals.checkpoint(store, backup);
+            output = store.merge(List.of(1L, 2L)).outputs().get(0);
+        }
+        SimulatedDirectory damaged = running.afterCrash(CrashState.everything());
+        String name = SegmentNames.segment(output);
+        damaged.damage(name, Arrays.copyOf(damaged.content(name), 200));
+        for (String lost : List.of(HintFile.name(output), ManifestFile.NAME, MergedFile.NAME)) {
+            assertTrue(damaged.delete(lost));
+        }
+
+        SimulatedRepair.run(
+                damaged,
+                new SimulatedDirectory(),
+                List.of(new Generation("1", backup.afterCrash(CrashState.everything()))),
+                plan -> {});
+
+        try (Stave store = Engine.open(damaged, options, INLINE)) {
+            assertEquals(11, Keys.contents(store).size());
+        }
+    }
 }
