@@ -1,5 +1,8 @@
 package io.stave.simulation;
 
+import io.stave.Stave;
+import io.stave.Batch;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -56,7 +59,7 @@ final class BlobDrill {
                                     drill::stream,
                                     drill::upload,
                                     drill::abandonUploads,
-                                    drill::retry,
+                                    drill::retry, drill::failCondition, drill::closeDuringPut,
                                     drill::pin)
                             .run();
                     run.idle(Duration.ofSeconds(2));
@@ -85,10 +88,14 @@ final class BlobDrill {
         for (int at = 0; at < value.length; at = (int) writer.length()) {
             if (dice.oneIn(4)) {
                 write(writer.stream(), value[at]);
+                assertEquals(at + 1, writer.length());
             } else {
                 int length = Math.min(value.length - at, dice.upTo(3 * chunk));
                 assertEquals(length, writer.write(ByteBuffer.wrap(value, at, length)));
             }
+        }
+        if (dice.oneIn(2)) {
+            writer.expect(value.length);
         }
         assertTrue(value.length > threshold || blobFiles() == before, "a short value has a file");
         assertTrue(value.length <= 2 * Math.max(threshold, chunk) || blobFiles() > before, "a long value is in memory");
@@ -111,7 +118,7 @@ final class BlobDrill {
                 afterwards = StoreClosedException.class;
             }
             default -> {
-                side.wrote(key, writer.commit(), value);
+                side.wrote(key, dice.oneIn(2) ? writer.commit() : writer.commitIf(side.versions[key]), value);
                 try (BlobReader reader = side.store().openReader(side.keys.key(key))) {
                     assertEquals(value.length > threshold, reader.inBlob());
                 }
@@ -159,19 +166,21 @@ final class BlobDrill {
         cutPower();
         try (BlobUpload resumed = side.store().resumeUpload(upload.id())) {
             assertTrue(resumed.chunks().contains(1));
+            assertArrayEquals(side.keys.key(key), resumed.key());
+            assertEquals(chunk, resumed.chunkLength());
             if (!resumed.chunks().contains(0)) {
                 resumed.write(0, first);
             }
             if (dice.oneIn(4)) {
                 resumed.abort();
             } else {
-                long version = resumed.commit();
+                long version = dice.oneIn(2) ? resumed.commit() : resumed.commitIf(side.versions[key], SideStore.SYNC);
                 if (!Arrays.equals(value, side.store().get(side.keys.key(key)))) {
                     System.arraycopy(other, 0, value, 0, chunk);
                 }
                 side.wrote(key, version, value);
             }
-            assertThrows(IllegalStateException.class, resumed::commit);
+            assertThrows(IllegalStateException.class, resumed::commit); assertThrows(IllegalStateException.class, resumed::chunks);
             assertThrows(IllegalStateException.class, () -> resumed.write(0, first));
         }
         if (dice.oneIn(2)) {
@@ -224,6 +233,55 @@ final class BlobDrill {
         });
         assertEquals(2, attempts.get());
         side.wrote(1, side.store().getEntry(side.keys.key(1)).version(), value);
+    }
+
+    /** A condition that has already failed costs no blob. One that fails later leaves none. */
+    private void failCondition() {
+        byte[] value = side.value(threshold + 1);
+        long current = side.put(0, 10);
+        run.idle(Duration.ofSeconds(2));
+        long changes = run.hardware.changes();
+        assertEquals(0, side.store().putIfAbsent(side.keys.key(0), value));
+        assertEquals(changes, run.hardware.changes(), "a blob is written");
+        side.close();
+        side.settings = side.settings.withLargeBytes(threshold);
+        side.open();
+        side.process().refusesToCreate = name -> {
+            if (name.endsWith(".blob") && side.versions[0] == current) {
+                side.put(0, 10);
+            }
+            return false;
+        };
+        assertFalse(side.store().apply(new Batch().require(side.keys.key(0), current).put(side.keys.key(1), value)).applied());
+    }
+
+    /** The close waits, so that the put commits or deletes its file. */
+    private void closeDuringPut() {
+        byte[] value = side.value(3 * chunk + threshold);
+        Stave store = side.store();
+        boolean[] begun = {false};
+        side.process().refusesToWrite = name -> {
+            if (name.endsWith(".blob") && !begun[0]) {
+                begun[0] = true;
+                run.scheduler.sleep(Duration.ofSeconds(1).toNanos());
+            }
+            return false;
+        };
+        CompletableFuture<?> put = run.scheduler.start(() -> {
+            try {
+                side.wrote(0, store.put(side.keys.key(0), value), value);
+            } catch (StoreClosedException e) {
+                run.log("the close has won");
+            }
+        });
+        run.scheduler.await(() -> begun[0]);
+        side.close();
+        List<String> left = Disks.list(side.files, ".blob");
+        Simulation.join(put);
+        assertEquals(left, Disks.list(side.files, ".blob"), "a file changes after the close");
+        assertThrows(StoreClosedException.class, () -> store.openWriter(new byte[1]));
+        assertThrows(StoreClosedException.class, () -> store.beginUpload(new byte[1]));
+        side.open();
     }
 
     private void pin() {

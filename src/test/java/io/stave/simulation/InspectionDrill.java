@@ -1,5 +1,7 @@
 package io.stave.simulation;
 
+import java.util.function.Function;
+import io.stave.engine.repair.Damage;
 import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -64,7 +66,7 @@ final class InspectionDrill {
                             drill::image,
                             drill::identities,
                             drill::recordChecks,
-                            drill::view,
+                            drill::view, drill::versionOfView,
                             drill::dryRunOfPassingDamage));
         }
     }
@@ -104,12 +106,16 @@ final class InspectionDrill {
         assertTrue(repairer.dryRun(files).isEmpty());
         side.newest(run.either(dice) ? 0 : 2).damageIn(files);
         RepairPlan foreseen = repairer.dryRun(files);
-        assertEquals(repairer.repair(files).damages(), foreseen.damages());
+        Function<Damage, List<?>> essence = damage -> List.of(damage.segment(), damage.reason(), damage.lost());
+        assertEquals(repairer.repair(files).damages().stream().map(essence).toList(), foreseen.damages().stream().map(essence).toList());
     }
 
     private ImageInspection inspectImage() {
         try {
-            return ImageInspection.of(run.host.access(side.files));
+            ProcessDirectory process = run.host.access(side.files);
+            ImageInspection inspection = ImageInspection.of(process);
+            assertEquals(List.of(), process.held());
+            return inspection;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -128,7 +134,9 @@ final class InspectionDrill {
     private void image() {
         openWithImage();
         side.close();
-        assertEquals(0, inspectImage().recordsBehind());
+        List<String> tables = Disks.list(side.files, ".table");
+        long bytes = tables.stream().mapToLong(name -> Disks.read(side.files, name).length).sum();
+        assertEquals(new ImageInspection(tables.size(), bytes, 0, Map.of()), inspectImage());
         SimulatedDirectory saved = side.copy();
         side.open();
         side.putBatch(1, 11, 10);
@@ -194,11 +202,24 @@ final class InspectionDrill {
         }
         List<String> live = Stream.of(1, 2).map(key -> side.newest(key).blob()).toList();
         assertEquals(live, blobChecks(files));
+        for (String name : Disks.list(files, "")) {
+            assertEquals(name.matches("MANIFEST|.*[.](seg|blob)"), RecordChecks.covers(name), name);
+            assertEquals(live.contains(name), RecordChecks.isBlob(name), name);
+        }
+        Stream.of(dead.file(), live.get(0)).forEach(name -> assertHasHeader(files, name));
 
         files.damage(
                 dead.file(),
                 Arrays.copyOf(Disks.read(files, dead.file()), side.newest(2).end() - 1));
         assertEquals(List.of(), blobChecks(files), "the blobs of a truncated segment");
+    }
+
+    private static void assertHasHeader(SimulatedDirectory files, String name) {
+        try (ReadableFile file = files.open(name)) {
+            assertEquals(ByteBuffer.wrap(Disks.read(files, name), 0, FileHeader.LENGTH), RecordChecks.header(file));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private static List<String> blobChecks(SimulatedDirectory files) {
@@ -240,6 +261,7 @@ final class InspectionDrill {
                             List.of(last, List.of(victim.file()), side.files.path()),
                             List.of(view.version(), view.knownDamage(), view.path()));
                     assertFalse(view.exists("notes.txt"));
+                    
                 }
             }
             side.put(7, 10);
@@ -260,6 +282,26 @@ final class InspectionDrill {
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
+        }
+    }
+
+    /** It is that of the last write, even if a merge has dropped its record, and also in the view of a checkpoint. */
+    private void versionOfView() {
+        side.open();
+        side.putAll(10);
+        side.delete(0);
+        side.store().merge();
+        long last = side.versions[KEYS - 1] + 1;
+        SimulatedDirectory checkpoint = side.checkpoint();
+        side.close();
+        for (SimulatedDirectory files : List.of(side.files, checkpoint)) {
+            ProcessDirectory process = run.host.access(files);
+            try (CheckpointView view = RunningStore.of(process).open()) {
+                assertEquals(last, view.version()); assertEquals(Disks.manifest(files).origins(), view.origins());
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+            assertEquals(List.of(), process.held());
         }
     }
 

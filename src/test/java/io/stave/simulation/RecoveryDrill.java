@@ -114,17 +114,20 @@ final class RecoveryDrill {
                         : Disks.read(files, SegmentNames.segment(segment.id())).length)
                 .sum();
         RecoveryReport report;
+        long longest = Disks.list(files, ".seg").stream().mapToLong(name -> Disks.read(files, name).length).max().orElse(0);
         try (Stave store = side.open(files)) {
+            int calls = progress.size();
             side.assertHolds(store, side.versions);
             report = store.recoveryReport();
             run.idle(Duration.ofSeconds(2));
+            assertEquals(calls, progress.size(), "progress is reported after the open");
             String problems = store.health().problems().toString();
             assertEquals(!strays.isEmpty(), problems.contains("not part of the store"), problems);
             assertTrue(!strays.isEmpty() || problems.equals("[]"), problems);
         }
         assertEquals(!killed, report.clean());
         assertFalse(report.created());
-        checkProgress(bytes);
+        checkProgress(bytes, longest);
         assertEquals(List.of(), new RepairReport(run).dryRun(files).hints(), "damaged hints stay");
         for (ListedSegment segment : Disks.manifest(files).segments()) {
             long length = Disks.read(files, SegmentNames.segment(segment.id())).length;
@@ -139,8 +142,8 @@ final class RecoveryDrill {
         return report;
     }
 
-    /** The phases come in order, and each ends at its total. That of the load is the length of the segments. */
-    private void checkProgress(long bytes) {
+    /** The phases come in order, and each ends at its total. The load advances segment by segment. */
+    private void checkProgress(long bytes, long longestSegment) {
         progress.stream()
                 .filter(call -> call[0] == 1)
                 .forEach(call -> assertEquals(bytes, call[2], "the bytes to load"));
@@ -153,6 +156,7 @@ final class RecoveryDrill {
             assertTrue(
                     call[1] >= 0 && (ends ? call[1] == call[2] : call[1] <= progress.get(i + 1)[1]),
                     Arrays.toString(call));
+            assertTrue(ends || call[0] != 1 || progress.get(i + 1)[1] - call[1] <= longestSegment, "the progress jumps");
         }
     }
 
@@ -185,13 +189,16 @@ final class RecoveryDrill {
                 .filter(segment -> side.records(files, SegmentNames.segment(segment.id())).stream()
                         .anyMatch(record -> record.sequence() > 0))
                 .count();
+        long reached = Disks.manifest(files).segments().stream()
+                .filter(segment -> !segment.isSealed() && !side.records(files, SegmentNames.segment(segment.id())).isEmpty())
+                .count();
         RecoveryReport report = open(files, List.of());
         assertEquals(List.of(), report.cuts());
         assertEquals(logged, report.segmentsSealed());
         assertEquals(Disks.manifest(files).segments().size(), report.segments());
         if (tables.isEmpty()) {
             assertEquals(hints.size(), report.segmentsFromHints());
-            assertEquals(missing + damaged.size() + logged, report.segmentsScanned(), killed ? 1 : 0);
+            assertEquals(missing + damaged.size() + reached, report.segmentsScanned());
             assertEquals(
                     Set.copyOf(damaged),
                     report.hintsRejected().stream()
@@ -205,7 +212,7 @@ final class RecoveryDrill {
         } else {
             assertEquals(
                     !table.isEmpty(), String.valueOf(report.keydirRejected()).contains(".table"), report::toString);
-            assertTrue(String.valueOf(report.keydirRejected()).contains(table), report::toString);
+            assertTrue(table.isEmpty() || report.keydirRejected().startsWith(table + ": "), report::toString);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static io.stave.simulation.SideStore.SYNC;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -63,7 +64,7 @@ final class RefusalDrill {
                     drill::addLaterSegment,
                     drill::putBackManifest,
                     drill::loseSyncedBytes,
-                    drill::hideMergedDelete,
+                    drill::hideMergedDelete, drill::hideMergeWithoutOutput,
                     drill::lowerCeiling);
             cases.forEach(one -> run.ledger.make(Check.EXACT_RECOVERY, one));
         }
@@ -208,6 +209,35 @@ final class RefusalDrill {
         Disks.addData(earlier, files);
         Disks.copy(earlier, files, "MANIFEST");
         assertEquals("MANIFEST", refusal(files).file());
+    }
+
+    /** No file is left that the older MANIFEST does not list. Only MERGED tells this from a lost segment. */
+    private void hideMergeWithoutOutput() {
+        try (SideStore other = new SideStore(run, dice, 2)) {
+            other.open();
+            other.put(0, 100);
+            other.seal();
+            other.put(1, 100);
+            other.reopen();
+            SimulatedDirectory earlier = other.copy();
+            other.delete(1);
+            other.seal();
+            other.store().merge(other.store().stats().segments().stream()
+                    .filter(segment -> segment.liveBytes() == 0 && segment.state() == SegmentStats.State.SEALED)
+                    .map(SegmentStats::id)
+                    .toList());
+            other.close();
+            SimulatedDirectory files = other.copy();
+            Disks.copy(earlier, files, "MANIFEST");
+            refusal(files);
+            Repairer repairer = new Repairer(run, other);
+            SimulatedDirectory incomplete = Disks.copy(files);
+            Disks.delete(incomplete, other.newest(0).file(), DamagedFiles.hint(other.newest(0).file()));
+            assertNull(repairer.dryRun(incomplete).rebuild());
+            String reason = repairer.repair(files, earlier).rebuild().reason();
+            assertTrue(reason.contains("a later merge has removed"), reason);
+            repairer.assertRepaired(files, other.versions);
+        }
     }
 
     /** The log has a version that the MANIFEST has not reserved, so that is stale (I3). A repair rebuilds it. */

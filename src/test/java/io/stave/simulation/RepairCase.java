@@ -117,9 +117,10 @@ final class RepairCase {
 
     private void damage() {
         // A kill may have left the inputs of a merge. Other cases put those back on purpose.
-        Disks.list(damaged.files, ".seg").stream()
-                .filter(name -> !damaged.segments.containsKey(name))
-                .forEach(name -> Stream.of(name, DamagedFiles.hint(name)).forEach(damaged::delete));
+        Stream.of(".seg", ".hint")
+                .flatMap(kind -> Disks.list(damaged.files, kind).stream())
+                .filter(name -> !damaged.segments.containsKey(name.replace(".hint", ".seg")))
+                .forEach(damaged::delete);
         List<String> candidates = new ArrayList<>(damaged.withData());
         if (candidates.size() > 1 && dice.oneIn(2)) {
             damaged.loseManifest();
