@@ -1,5 +1,7 @@
 package io.stave.simulation;
 
+import java.util.stream.Collectors;
+import java.util.Set;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -104,16 +106,21 @@ final class History {
 
     /**
      * Whether a drop after this version covers a key that the store had at any time from {@code oldest} to that
-     * version. The store does not track which of several snapshots sees a key.
+     * version. The store does not track which of several snapshots sees a key, nor whether an earlier drop has hidden it.
      */
     boolean hasDroppedKeysOf(long oldest, long version) {
         List<Value[]> states =
                 since(oldest).subList(0, since(oldest).size() - since(version).size() + 1);
-        return after(version).stream()
+        Set<Integer> hidden = droppedKeys(commits.headMap(version, true).values()).boxed().collect(Collectors.toSet());
+        return droppedKeys(after(version))
+                .anyMatch(key -> hidden.contains(key) || states.stream().anyMatch(state -> state[key] != null));
+    }
+
+    private static IntStream droppedKeys(Collection<Commit> some) {
+        return some.stream()
                 .flatMap(commit -> commit.effects.stream())
                 .filter(Effect.Drop.class::isInstance)
-                .flatMapToInt(drop -> IntStream.range(drop.first(), drop.end()))
-                .anyMatch(key -> states.stream().anyMatch(state -> state[key] != null));
+                .flatMapToInt(drop -> IntStream.range(drop.first(), drop.end()));
     }
 
     /** The version up to which no crash may lose a write. */

@@ -133,6 +133,9 @@ final class LastingDamage {
                 && run.host.settings().scrub().delayNanos() == 0;
         run.ledger.makeUnless(soon ? null : "no scrub in the next minute", Check.SCRUB, () -> {
             run.idle(period.multipliedBy(2).plusSeconds(5));
+            if (!isInHealth()) { // with the shortest steps, the scrub is limited to 60 KB per second
+                run.idle(Duration.ofSeconds(2 * run.store().peekStats().space().diskBytes() / 60_000));
+            }
             assertReported();
         });
     }
