@@ -1,5 +1,6 @@
 package io.stave.engine.repair;
 
+import io.stave.Durability;
 import io.stave.engine.segments.MergedFile;
 import io.stave.SegmentStats;
 import io.stave.engine.format.segment.Drop;
@@ -279,6 +280,35 @@ class LostSegmentRebuildTest {
 
         try (Stave store = Engine.open(damaged, options, INLINE)) {
             assertEquals(11, Keys.contents(store).size());
+        }
+    }
+
+    /** The backup is of a restored store that has written nothing, so only the segment's header ties it to this one. */
+    @Test
+    void damageThatLooksTornIsMendedFromACopyOfTheSegment() throws IOException {
+        SimulatedDirectory checkpoint = new SimulatedDirectory();
+        try (Stave store = Engine.open(new SimulatedDirectory(), Options.defaults().durability(Durability.OS), INLINE)) {
+            for (int key = 0; key < 3; key++) {
+                store.put(Keys.key(key), Keys.value(key, 100));
+            }
+            StoreInternals.checkpoint(store, checkpoint);
+        }
+        SimulatedDirectory damaged = checkpoint.afterCrash(CrashState.everything());
+        SimulatedDirectory backup = new SimulatedDirectory();
+        try (Stave store = Engine.open(checkpoint.afterCrash(CrashState.everything()), Options.defaults(), INLINE)) {
+            StoreInternals.checkpoint(store, backup);
+        }
+        damaged.flip(SegmentNames.segment(1), 300);
+        assertTrue(damaged.delete(HintFile.name(1)) && damaged.delete(ManifestFile.NAME));
+
+        SimulatedRepair.run(
+                damaged,
+                new SimulatedDirectory(),
+                List.of(new Generation("1", backup.afterCrash(CrashState.everything()))),
+                plan -> {});
+
+        try (Stave store = Engine.open(damaged, Options.defaults(), INLINE)) {
+            assertEquals(Set.of(0, 1, 2), Keys.contents(store).keySet());
         }
     }
 }
