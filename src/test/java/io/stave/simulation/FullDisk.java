@@ -64,7 +64,8 @@ final class FullDisk {
     }
 
     private boolean isRefusedAsynchronously(List<Effect> puts) {
-        boolean fitted = apply(List.of(smallPut(0))).failure == null;
+        // The first may free space, which does not end an earlier shortage.
+        boolean fitted = apply(List.of(smallPut(0))).failure == null && apply(List.of(smallPut(0))).failure == null;
         boolean[] threw = new boolean[1];
         Write first = Writes.one(run, dice, writes -> writes.applyAsync(puts, threw));
         if (!(first.failure instanceof StoreFullException)) {
