@@ -1,5 +1,7 @@
 package io.stave.simulation;
 
+import io.stave.engine.format.blob.BlobFile;
+import java.util.ArrayList;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -306,9 +308,18 @@ final class Promises {
         }
     }
 
+    /** The history forgets an open of which no write has survived, so a blob that it has left looks like a copy's. */
+    private static boolean isOfUnusedEpoch(SimulatedDirectory files, String blob) {
+        long epoch = SegmentRecord.content(files, blob).getLong(BlobFile.EPOCH_OFFSET);
+        return Disks.manifest(files).history().epochs().stream().noneMatch(known -> known.id() == epoch);
+    }
+
     private void checkFiles(Stats stats) {
         SimulatedDirectory files = run.host.copy();
-        assertEquals(stats.blobs().count(), Disks.list(files, ".blob").size(), "blob files");
+        String health = run.store().health().describe();
+        List<String> blobs = new ArrayList<>(Disks.list(files, ".blob"));
+        blobs.removeIf(name -> health.contains("not part of the store") && health.contains(name) && isOfUnusedEpoch(files, name));
+        assertEquals(stats.blobs().count(), blobs.size(), "blob files");
         assertEquals(List.of(), Disks.list(files, ".tmp"));
         List<String> listed =
                 stats.segments().stream().map(SegmentStats::fileName).toList();
