@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Tells which writes of a backup are the store's own, and which may be those of a fork (I21). Read-only.
  *
  * <p>Normally the two {@linkplain History histories} decide. A store without a MANIFEST has none, so the nonces of its
- * log and the history in {@link MergedFile} take its place.
+ * log and the history in {@link MergedFile} or in a stale MANIFEST take its place.
  */
 final class BackupHistory {
 
@@ -21,7 +21,7 @@ final class BackupHistory {
     /** Null if the backup has lost it. Then nothing is known. */
     private final @Nullable Manifest backup;
 
-    private final History untilLastMerge;
+    private final History recorded;
 
     /** The first sequence that the store's log shows to be used for two different writes, or 0. */
     private final long forkedAt;
@@ -30,17 +30,17 @@ final class BackupHistory {
         this.own = plan.manifest();
         this.backup = backup;
         if (plan.rebuild() == null || backup == null) {
-            this.untilLastMerge = History.NONE;
+            this.recorded = History.NONE;
             this.forkedAt = 0;
         } else {
-            Manifest merged = MergedFile.read(store);
-            this.untilLastMerge = merged == null ? History.NONE : merged.history();
-            this.forkedAt = firstForkedSequence(store, own, backup);
+            SegmentDiscovery files = SegmentDiscovery.of(store).withNewestList();
+            Manifest newest = files.merged();
+            this.recorded = newest == null ? History.NONE : newest.history();
+            this.forkedAt = firstForkedSequence(files, own, backup);
         }
     }
 
-    private static long firstForkedSequence(StoreDirectory store, Manifest own, Manifest backup) throws IOException {
-        for (FoundSegment found : SegmentDiscovery.of(store).segments().values()) {
+    private static long firstForkedSequence(SegmentDiscovery files, Manifest own, Manifest backup) { for (FoundSegment found : files.segments().values()) {
             long first = own.segment(found.id()).map(ListedSegment::minSequence).orElse(0L);
             if (found.isLog()
                     && first > 0
@@ -92,7 +92,7 @@ final class BackupHistory {
         History other = backup.history();
         // The fork may have begun anywhere in the epoch in which it first shows, and it never ends.
         return (forkedAt > 0 && (sequence >= forkedAt || other.idAt(sequence) == other.idAt(forkedAt)))
-                || diverge(untilLastMerge, other, Math.min(sequence, untilLastMerge.last()));
+                || diverge(recorded, other, Math.min(sequence, recorded.last()));
     }
 
     private static boolean diverge(History one, History other, long sequence) {

@@ -311,4 +311,40 @@ class LostSegmentRebuildTest {
             assertEquals(Set.of(0, 1, 2), Keys.contents(store).keySet());
         }
     }
+
+    /** The merge has replaced the log, whose nonces would show the fork. */
+    @Test
+    void staleManifestShowsThatABackupIsOfAFork() throws IOException {
+        SimulatedDirectory base = afterPut(new SimulatedDirectory(), 0);
+        SimulatedDirectory disk = afterPut(base, 1);
+        byte[] stale = disk.content(ManifestFile.NAME);
+        SimulatedDirectory backup = new SimulatedDirectory();
+        try (Stave fork = Engine.open(afterPut(afterPut(afterPut(base, 2), 3), 4), Options.defaults(), INLINE)) {
+            StoreInternals.checkpoint(fork, backup);
+        }
+        try (Stave store = Engine.open(disk, Options.defaults(), INLINE)) {
+            store.merge(store.stats().segments().stream().map(SegmentStats::id).toList());
+        }
+        SimulatedDirectory damaged = disk.afterCrash(CrashState.everything());
+        damaged.damage(ManifestFile.NAME, stale);
+        assertTrue(damaged.delete(MergedFile.NAME));
+
+        SimulatedRepair.run(
+                damaged,
+                new SimulatedDirectory(),
+                List.of(new Generation("1", backup.afterCrash(CrashState.everything()))),
+                plan -> {});
+
+        try (Stave store = Engine.open(damaged, Options.defaults(), INLINE)) {
+            assertEquals(Set.of(0, 1), Keys.contents(store).keySet());
+        }
+    }
+
+    private static SimulatedDirectory afterPut(SimulatedDirectory before, int key) {
+        SimulatedDirectory disk = before.afterCrash(CrashState.everything());
+        try (Stave store = Engine.open(disk, Options.defaults().mergePolicy(MergePolicy.manual()), INLINE)) {
+            store.put(Keys.key(key), Keys.value(key, 100));
+        }
+        return disk.afterCrash(CrashState.everything());
+    }
 }
