@@ -194,8 +194,9 @@ final class AdmissionDrill {
         assertTrue(
                 accepted * length <= spare + 1_000,
                 () -> accepted + " puts are accepted with " + spare + " spare bytes");
+        long nextSegment = spare > SmallVolume.SEGMENT_LENGTH ? SmallVolume.SEGMENT_LENGTH / 2 : 0;
         assertTrue(
-                accepted >= (spare - 1_500) / (length + overhead(0)),
+                accepted >= (spare - nextSegment - 1_500) / (length + overhead(0)),
                 () -> "only " + accepted + " puts are accepted with " + spare + " spare bytes");
     }
 

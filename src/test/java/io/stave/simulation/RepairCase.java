@@ -58,6 +58,7 @@ final class RepairCase {
     /** Those that it may take, if it can tell that they are this store's. */
     private final Set<Long> offered = new HashSet<>();
 
+    private final List<Stored> offeredDeletes = new ArrayList<>();
     private final Set<String> suppliedBlobs = new HashSet<>();
 
     /** A second one follows an interrupted repair. */
@@ -187,6 +188,9 @@ final class RepairCase {
 
     private void offer(Stored record, boolean proven) {
         offered.add(record.sequence());
+        if (record.kind() == RecordKind.TOMBSTONE) {
+            offeredDeletes.add(record);
+        }
         if (proven) {
             supplied.add(record.sequence());
         }
@@ -341,6 +345,11 @@ final class RepairCase {
         }
         if (side.drops && damaged.lostManifest && version == 0 && expected.versions[key] != side.versions[key]) {
             return true; // MERGED may list a drop that hides the older value
+        }
+        if (version == 0
+                && damaged.allLost().anyMatch(lost -> isGone(lost) && lost.appliesTo(key))
+                && offeredDeletes.stream().anyMatch(delete -> delete.appliesTo(key) && delete.sequence() > expected.versions[key])) {
+            return true; // another file has had a delete between the older value and the lost one
         }
         Drops listed = Drops.of(damaged.manifest.unfinishedDrops(), 0);
         if (version == 0 && listed.hide(KeyBytes.of(side.keys.key(key)), expected.versions[key])) {
