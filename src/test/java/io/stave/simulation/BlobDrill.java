@@ -1,20 +1,22 @@
 package io.stave.simulation;
 
-import io.stave.Stave;
-import io.stave.Batch;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.Batch;
 import io.stave.BlobReader;
 import io.stave.BlobUpload;
 import io.stave.BlobWriter;
 import io.stave.PendingUpload;
 import io.stave.Snapshot;
+import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.StoreClosedException;
+import io.stave.WriteOptions;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.io.CrashState;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -25,6 +27,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 
 /** Streams and uploads values, and knows after each call which blob files must exist. */
 final class BlobDrill {
@@ -59,7 +62,10 @@ final class BlobDrill {
                                     drill::stream,
                                     drill::upload,
                                     drill::abandonUploads,
-                                    drill::retry, drill::failCondition, drill::closeDuringPut,
+                                    drill::retry,
+                                    drill::failCondition,
+                                    drill::closeDuringPut,
+                                    drill::expireMany,
                                     drill::pin)
                             .run();
                     run.idle(Duration.ofSeconds(2));
@@ -180,7 +186,8 @@ final class BlobDrill {
                 }
                 side.wrote(key, version, value);
             }
-            assertThrows(IllegalStateException.class, resumed::commit); assertThrows(IllegalStateException.class, resumed::chunks);
+            assertThrows(IllegalStateException.class, resumed::commit);
+            assertThrows(IllegalStateException.class, resumed::chunks);
             assertThrows(IllegalStateException.class, () -> resumed.write(0, first));
         }
         if (dice.oneIn(2)) {
@@ -252,7 +259,9 @@ final class BlobDrill {
             }
             return false;
         };
-        assertFalse(side.store().apply(new Batch().require(side.keys.key(0), current).put(side.keys.key(1), value)).applied());
+        assertFalse(side.store()
+                .apply(new Batch().require(side.keys.key(0), current).put(side.keys.key(1), value))
+                .applied());
     }
 
     /** The close waits, so that the put commits or deletes its file. */
@@ -282,6 +291,23 @@ final class BlobDrill {
         assertThrows(StoreClosedException.class, () -> store.openWriter(new byte[1]));
         assertThrows(StoreClosedException.class, () -> store.beginUpload(new byte[1]));
         side.open();
+    }
+
+    /** A sweep writes their tombstones in batches. */
+    private void expireMany() {
+        int count = dice.oneIn(20) ? 300 : 3;
+        WriteOptions brief = WriteOptions.defaults().timeToLive(Duration.ofMinutes(5));
+        IntStream.range(0, count).forEach(i -> side.store()
+                .put(new byte[] {-1, (byte) (i >> 8), (byte) i}, new byte[threshold + 1], brief));
+        long before = side.store().put(new byte[] {-1}, new byte[0]);
+        run.scheduler.shiftClock(Duration.ofMinutes(5).toMillis());
+        side.reopen();
+        run.idle(Duration.ofSeconds(5));
+        assertEquals(
+                count,
+                side.records(side.files).stream()
+                        .filter(record -> record.kind() == RecordKind.TOMBSTONE && record.sequence() > before)
+                        .count());
     }
 
     private void pin() {

@@ -126,7 +126,9 @@ final class DamagedFiles {
 
     /** Without the MANIFEST, the hint of a missing segment counts only if another file shows that its store is this. */
     private boolean isAttributed(String segment) {
-        return files.has(segment) || isWriterKnown(segment) || manifest.origins().isEmpty();
+        return files.has(segment)
+                || isWriterKnown(segment)
+                || manifest.origins().isEmpty();
     }
 
     private boolean isWriterKnown(String segment) {

@@ -111,7 +111,8 @@ final class ExpectedReport {
             boolean unsealed = !damaged.segments.containsKey(damage.file()) || damaged.mayBeCut(damage.file());
             // The link of a segment without a header is taken to describe the previous one, even if that was unused.
             boolean mistaken = !damaged.withData().contains(damage.file())
-                    && damaged.lostHeaders.stream().anyMatch(name -> name.equals(damaged.segments.higherKey(damage.file())));
+                    && damaged.lostHeaders.stream()
+                            .anyMatch(name -> name.equals(damaged.segments.higherKey(damage.file())));
             assertTrue(
                     damaged.lost.containsKey(damage.file())
                             || (unsealed && (damage.lost().isEmpty() || mistaken)),

@@ -1,7 +1,5 @@
 package io.stave.simulation;
 
-import java.util.stream.Collectors;
-import java.util.Set;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -9,7 +7,9 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -106,12 +106,14 @@ final class History {
 
     /**
      * Whether a drop after this version covers a key that the store had at any time from {@code oldest} to that
-     * version. The store does not track which of several snapshots sees a key, nor whether an earlier drop has hidden it.
+     * version. The store does not track which of several snapshots sees a key, nor whether an earlier drop has hidden
+     * it.
      */
     boolean hasDroppedKeysOf(long oldest, long version) {
         List<Value[]> states =
                 since(oldest).subList(0, since(oldest).size() - since(version).size() + 1);
-        Set<Integer> hidden = droppedKeys(commits.headMap(version, true).values()).boxed().collect(Collectors.toSet());
+        Set<Integer> hidden =
+                droppedKeys(commits.headMap(version, true).values()).boxed().collect(Collectors.toSet());
         return droppedKeys(after(version))
                 .anyMatch(key -> hidden.contains(key) || states.stream().anyMatch(state -> state[key] != null));
     }

@@ -1,7 +1,5 @@
 package io.stave.simulation;
 
-import java.util.function.Function;
-import io.stave.engine.repair.Damage;
 import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -20,6 +18,7 @@ import io.stave.engine.io.FileHeader;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.keydir.SavedTable;
+import io.stave.engine.repair.Damage;
 import io.stave.engine.repair.ImageInspection;
 import io.stave.engine.repair.RepairPlan;
 import io.stave.simulation.DamagedFiles.Stored;
@@ -32,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -66,7 +66,8 @@ final class InspectionDrill {
                             drill::image,
                             drill::identities,
                             drill::recordChecks,
-                            drill::view, drill::versionOfView,
+                            drill::view,
+                            drill::versionOfView,
                             drill::dryRunOfPassingDamage));
         }
     }
@@ -107,7 +108,9 @@ final class InspectionDrill {
         side.newest(run.either(dice) ? 0 : 2).damageIn(files);
         RepairPlan foreseen = repairer.dryRun(files);
         Function<Damage, List<?>> essence = damage -> List.of(damage.segment(), damage.reason(), damage.lost());
-        assertEquals(repairer.repair(files).damages().stream().map(essence).toList(), foreseen.damages().stream().map(essence).toList());
+        assertEquals(
+                repairer.repair(files).damages().stream().map(essence).toList(),
+                foreseen.damages().stream().map(essence).toList());
     }
 
     private ImageInspection inspectImage() {
@@ -135,7 +138,9 @@ final class InspectionDrill {
         openWithImage();
         side.close();
         List<String> tables = Disks.list(side.files, ".table");
-        long bytes = tables.stream().mapToLong(name -> Disks.read(side.files, name).length).sum();
+        long bytes = tables.stream()
+                .mapToLong(name -> Disks.read(side.files, name).length)
+                .sum();
         assertEquals(new ImageInspection(tables.size(), bytes, 0, Map.of()), inspectImage());
         SimulatedDirectory saved = side.copy();
         side.open();
@@ -261,7 +266,6 @@ final class InspectionDrill {
                             List.of(last, List.of(victim.file()), side.files.path()),
                             List.of(view.version(), view.knownDamage(), view.path()));
                     assertFalse(view.exists("notes.txt"));
-                    
                 }
             }
             side.put(7, 10);
@@ -297,7 +301,8 @@ final class InspectionDrill {
         for (SimulatedDirectory files : List.of(side.files, checkpoint)) {
             ProcessDirectory process = run.host.access(files);
             try (CheckpointView view = RunningStore.of(process).open()) {
-                assertEquals(last, view.version()); assertEquals(Disks.manifest(files).origins(), view.origins());
+                assertEquals(last, view.version());
+                assertEquals(Disks.manifest(files).origins(), view.origins());
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }

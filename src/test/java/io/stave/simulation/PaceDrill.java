@@ -98,6 +98,9 @@ final class PaceDrill implements StoreListener {
         assertEquals(
                 rounds.stream().mapToLong(MergeReport::bytesRead).sum(),
                 stats().merges().bytesRead());
+        assertEquals(
+                rounds.stream().mapToLong(MergeReport::bytesWritten).sum(),
+                stats().merges().bytesWritten());
         assertEquals(0, stats().space().pinnedBytes());
         assertTrue(rounds.size() < before.size());
     }
@@ -236,6 +239,7 @@ final class PaceDrill implements StoreListener {
         side.process().refusesToCreate = name -> false;
         if (dice.oneIn(2)) {
             side.store().merge();
+            assertFalse(side.store().health().describe().contains("merging"), "a manual merge leaves the problem");
         }
         run.idle(Duration.ofMinutes(2));
         assertEquals(List.of(), side.store().health().problems());

@@ -1,7 +1,5 @@
 package io.stave.simulation;
 
-import io.stave.engine.format.blob.BlobFile;
-import java.util.ArrayList;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -18,11 +16,13 @@ import io.stave.Stave;
 import io.stave.StoreHealth;
 import io.stave.StoredRecord;
 import io.stave.engine.ReadOnlyEngine;
+import io.stave.engine.format.blob.BlobFile;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.simulation.KeyUniverse.Span;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -318,7 +318,8 @@ final class Promises {
         SimulatedDirectory files = run.host.copy();
         String health = run.store().health().describe();
         List<String> blobs = new ArrayList<>(Disks.list(files, ".blob"));
-        blobs.removeIf(name -> health.contains("not part of the store") && health.contains(name) && isOfUnusedEpoch(files, name));
+        blobs.removeIf(name ->
+                health.contains("not part of the store") && health.contains(name) && isOfUnusedEpoch(files, name));
         assertEquals(stats.blobs().count(), blobs.size(), "blob files");
         assertEquals(List.of(), Disks.list(files, ".tmp"));
         List<String> listed =

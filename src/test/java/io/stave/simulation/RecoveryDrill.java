@@ -114,7 +114,10 @@ final class RecoveryDrill {
                         : Disks.read(files, SegmentNames.segment(segment.id())).length)
                 .sum();
         RecoveryReport report;
-        long longest = Disks.list(files, ".seg").stream().mapToLong(name -> Disks.read(files, name).length).max().orElse(0);
+        long longest = Disks.list(files, ".seg").stream()
+                .mapToLong(name -> Disks.read(files, name).length)
+                .max()
+                .orElse(0);
         try (Stave store = side.open(files)) {
             int calls = progress.size();
             side.assertHolds(store, side.versions);
@@ -156,7 +159,8 @@ final class RecoveryDrill {
             assertTrue(
                     call[1] >= 0 && (ends ? call[1] == call[2] : call[1] <= progress.get(i + 1)[1]),
                     Arrays.toString(call));
-            assertTrue(ends || call[0] != 1 || progress.get(i + 1)[1] - call[1] <= longestSegment, "the progress jumps");
+            assertTrue(
+                    ends || call[0] != 1 || progress.get(i + 1)[1] - call[1] <= longestSegment, "the progress jumps");
         }
     }
 
@@ -190,7 +194,9 @@ final class RecoveryDrill {
                         .anyMatch(record -> record.sequence() > 0))
                 .count();
         long reached = Disks.manifest(files).segments().stream()
-                .filter(segment -> !segment.isSealed() && !side.records(files, SegmentNames.segment(segment.id())).isEmpty())
+                .filter(segment -> !segment.isSealed()
+                        && !side.records(files, SegmentNames.segment(segment.id()))
+                                .isEmpty())
                 .count();
         RecoveryReport report = open(files, List.of());
         assertEquals(List.of(), report.cuts());

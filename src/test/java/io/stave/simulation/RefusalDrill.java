@@ -1,9 +1,9 @@
 package io.stave.simulation;
 
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static io.stave.simulation.SideStore.SYNC;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Batch;
@@ -64,7 +64,8 @@ final class RefusalDrill {
                     drill::addLaterSegment,
                     drill::putBackManifest,
                     drill::loseSyncedBytes,
-                    drill::hideMergedDelete, drill::hideMergeWithoutOutput,
+                    drill::hideMergedDelete,
+                    drill::hideMergeWithoutOutput,
                     drill::lowerCeiling);
             cases.forEach(one -> run.ledger.make(Check.EXACT_RECOVERY, one));
         }
@@ -222,17 +223,21 @@ final class RefusalDrill {
             SimulatedDirectory earlier = other.copy();
             other.delete(1);
             other.seal();
-            other.store().merge(other.store().stats().segments().stream()
-                    .filter(segment -> segment.liveBytes() == 0 && segment.state() == SegmentStats.State.SEALED)
-                    .map(SegmentStats::id)
-                    .toList());
+            other.store()
+                    .merge(other.store().stats().segments().stream()
+                            .filter(segment -> segment.liveBytes() == 0 && segment.state() == SegmentStats.State.SEALED)
+                            .map(SegmentStats::id)
+                            .toList());
             other.close();
             SimulatedDirectory files = other.copy();
             Disks.copy(earlier, files, "MANIFEST");
             refusal(files);
             Repairer repairer = new Repairer(run, other);
             SimulatedDirectory incomplete = Disks.copy(files);
-            Disks.delete(incomplete, other.newest(0).file(), DamagedFiles.hint(other.newest(0).file()));
+            Disks.delete(
+                    incomplete,
+                    other.newest(0).file(),
+                    DamagedFiles.hint(other.newest(0).file()));
             assertNull(repairer.dryRun(incomplete).rebuild());
             String reason = repairer.repair(files, earlier).rebuild().reason();
             assertTrue(reason.contains("a later merge has removed"), reason);

@@ -1,7 +1,5 @@
 package io.stave.simulation;
 
-import io.stave.engine.segments.Drops;
-import io.stave.engine.common.KeyBytes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -9,6 +7,7 @@ import io.stave.CorruptionException;
 import io.stave.Stave;
 import io.stave.StoreIOException;
 import io.stave.WriteOptions;
+import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.io.CrashState;
@@ -19,6 +18,7 @@ import io.stave.engine.repair.Rebuild;
 import io.stave.engine.repair.RepairPlan;
 import io.stave.engine.repair.SalvagedRestore;
 import io.stave.engine.repair.SimulatedRepair;
+import io.stave.engine.segments.Drops;
 import io.stave.simulation.DamagedFiles.Stored;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -348,7 +348,8 @@ final class RepairCase {
         }
         if (version == 0
                 && damaged.allLost().anyMatch(lost -> isGone(lost) && lost.appliesTo(key))
-                && offeredDeletes.stream().anyMatch(delete -> delete.appliesTo(key) && delete.sequence() > expected.versions[key])) {
+                && offeredDeletes.stream()
+                        .anyMatch(delete -> delete.appliesTo(key) && delete.sequence() > expected.versions[key])) {
             return true; // another file has had a delete between the older value and the lost one
         }
         Drops listed = Drops.of(damaged.manifest.unfinishedDrops(), 0);

@@ -40,7 +40,8 @@ final class BackupHistory {
         }
     }
 
-    private static long firstForkedSequence(SegmentDiscovery files, Manifest own, Manifest backup) { for (FoundSegment found : files.segments().values()) {
+    private static long firstForkedSequence(SegmentDiscovery files, Manifest own, Manifest backup) {
+        for (FoundSegment found : files.segments().values()) {
             long first = own.segment(found.id()).map(ListedSegment::minSequence).orElse(0L);
             if (found.isLog()
                     && first > 0

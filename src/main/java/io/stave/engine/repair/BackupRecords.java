@@ -1,6 +1,5 @@
 package io.stave.engine.repair;
 
-import io.stave.engine.segments.MergedFile;
 import io.stave.CorruptionException;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintReader;
@@ -13,6 +12,7 @@ import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.segments.Drops;
+import io.stave.engine.segments.MergedFile;
 import io.stave.engine.segments.SegmentHint;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -112,7 +112,8 @@ final class BackupRecords {
     /** Without {@code MERGED}, nothing shows whether an unreadable segment was part of the store. */
     private boolean lacksSegments(@Nullable Rebuild rebuild) {
         return rebuild != null
-                && (rebuild.missingSegments() > 0 || (!rebuild.unreadable().isEmpty() && MergedFile.read(store) == null));
+                && (rebuild.missingSegments() > 0
+                        || (!rebuild.unreadable().isEmpty() && MergedFile.read(store) == null));
     }
 
     /** A rebuild does not know the sequences of a damaged segment. */

@@ -51,7 +51,8 @@ import org.jspecify.annotations.Nullable;
  *       which a backup has an intact {@link Copy}.
  *   <li>Write the valid records of damaged segments, and those that {@link SpareSegments} and {@link BackupRecords}
  *       supply, to new segments, and sync them.
- *   <li>If the MANIFEST is rebuilt, record the new list in {@code MERGED}, and then durably delete all hints, whose filters depend on the old secret.
+ *   <li>If the MANIFEST is rebuilt, record the new list in {@code MERGED}, and then durably delete all hints, whose
+ *       filters depend on the old secret.
  *   <li>Install a MANIFEST that lists the new segments instead.
  *   <li>Delete the replaced files, and write the missing hints.
  * </ol>
@@ -299,7 +300,8 @@ public final class Repair {
         }
         List<Drop> unfinished = reserved.drops() == null && drops.isEmpty() ? null : rehome(segments);
         directory.forceNames();
-        Manifest repaired = reserved.withSegments(segments).withDrops(unfinished).withLosses(losses(plan, leaving));
+        Manifest repaired =
+                reserved.withSegments(segments).withDrops(unfinished).withLosses(losses(plan, leaving));
         if (plan.rebuild() != null) {
             prepareForNewManifest(repaired);
         }

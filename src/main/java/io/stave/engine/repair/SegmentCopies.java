@@ -65,7 +65,8 @@ final class SegmentCopies {
             }
             ranges.add(new Damage.Range(0, SegmentHeader.LENGTH));
         }
-        long end = own == null || damage.cut() == null ? damage.end() : Math.max(damage.end(), length(generation, listed));
+        long end =
+                own == null || damage.cut() == null ? damage.end() : Math.max(damage.end(), length(generation, listed));
         if (end > damage.end()) { // what looks like a torn write was complete when the backup was taken
             ranges.add(new Damage.Range(damage.end(), end));
         }
@@ -98,7 +99,9 @@ final class SegmentCopies {
     /** The length that a backup lists for a segment, or 0. A later backup may have later writes in it. */
     private static long length(Generation generation, ListedSegment segment) throws IOException {
         Manifest saved = generation.manifest();
-        return saved == null || generation.isLater() ? 0 : saved.segment(segment.id()).map(ListedSegment::length).orElse(0L);
+        return saved == null || generation.isLater()
+                ? 0
+                : saved.segment(segment.id()).map(ListedSegment::length).orElse(0L);
     }
 
     /** For a segment whose nonce is lost. A fork's header would fit its records, and no digest covers that. */
@@ -127,10 +130,13 @@ final class SegmentCopies {
         return new Copy(copy.file(), "", () -> store.open(copy.file()), copy.check()).isIntact(store);
     }
 
-    private static void verifyWithoutDigest(StoreDirectory directory, Manifest manifest, Damage damage, long end) throws IOException { try (ReadableFile file = directory.open(damage.file())) {
+    private static void verifyWithoutDigest(StoreDirectory directory, Manifest manifest, Damage damage, long end)
+            throws IOException {
+        try (ReadableFile file = directory.open(damage.file())) {
             SegmentIdentity.header(file, damage.segment());
         }
-        Salvage salvage = new Salvage(directory, manifest.sequenceCeiling(), damage.segment(), end); salvage.walk(record -> {});
+        Salvage salvage = new Salvage(directory, manifest.sequenceCeiling(), damage.segment(), end);
+        salvage.walk(record -> {});
         if (!salvage.lost().isEmpty()) {
             throw new CorruptionException(damage.file(), salvage.lost().get(0).from(), "a record", "none");
         }

@@ -1,18 +1,16 @@
 package io.stave.engine.repair;
 
-import io.stave.engine.support.Background;
-import io.stave.engine.common.EngineSettings;
-import io.stave.engine.support.GateDirectory;
-import io.stave.Durability;
 import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.Durability;
 import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.Stave;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
+import io.stave.engine.common.EngineSettings;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.ManifestFile;
@@ -21,6 +19,8 @@ import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.WritableFile;
 import io.stave.engine.model.Keys;
+import io.stave.engine.support.Background;
+import io.stave.engine.support.GateDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

@@ -1,32 +1,32 @@
 package io.stave.engine.repair;
 
-import io.stave.Durability;
-import io.stave.engine.segments.MergedFile;
-import io.stave.SegmentStats;
-import io.stave.engine.format.segment.Drop;
-import java.util.Set;
 import static io.stave.engine.support.TestSettings.INLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Compression;
+import io.stave.Durability;
 import io.stave.MergePolicy;
 import io.stave.Options;
+import io.stave.SegmentStats;
 import io.stave.Stave;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
 import io.stave.engine.backup.SimulatedRestore;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.Keys;
 import io.stave.engine.model.SimulatedProcess;
+import io.stave.engine.segments.MergedFile;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** A store that has lost its MANIFEST together with a segment, or with a part of one. */
@@ -230,7 +230,8 @@ class LostSegmentRebuildTest {
                 store.put(Keys.key(key), Keys.value(key, 100));
                 StoreInternals.checkpoint(store, backup = new SimulatedDirectory());
             }
-            List<Long> ids = store.stats().segments().stream().map(SegmentStats::id).toList();
+            List<Long> ids =
+                    store.stats().segments().stream().map(SegmentStats::id).toList();
             store.merge(List.of(ids.get(0), ids.get(2)));
             damaged = running.afterCrash(CrashState.everything());
             assertTrue(damaged.delete(SegmentNames.segment(ids.get(1))));
@@ -287,7 +288,8 @@ class LostSegmentRebuildTest {
     @Test
     void damageThatLooksTornIsMendedFromACopyOfTheSegment() throws IOException {
         SimulatedDirectory checkpoint = new SimulatedDirectory();
-        try (Stave store = Engine.open(new SimulatedDirectory(), Options.defaults().durability(Durability.OS), INLINE)) {
+        try (Stave store =
+                Engine.open(new SimulatedDirectory(), Options.defaults().durability(Durability.OS), INLINE)) {
             for (int key = 0; key < 3; key++) {
                 store.put(Keys.key(key), Keys.value(key, 100));
             }
