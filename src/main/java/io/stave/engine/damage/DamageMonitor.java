@@ -1,5 +1,6 @@
 package io.stave.engine.damage;
 
+import java.util.concurrent.atomic.AtomicBoolean;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.stave.CorruptionException;
 import io.stave.StaveException;
@@ -39,6 +40,7 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>It records the damaged files in the MANIFEST, and verifies them after the next open, since the operator may
  *       have replaced them.
+ *   <li>It seals a damaged segment of the log, since a scan needs the hint to get past a corrupt record.
  *   <li>It forgets a blob once no key refers to it.
  *   <li>It <i>mends</i> a segment once its corrupt records are dead, by merging it alone.
  * </ul>
@@ -67,6 +69,7 @@ public final class DamageMonitor {
     private final Worker worker;
     private final Queue<String> suspects = new ConcurrentLinkedQueue<>();
     private final AtomicLong passes = new AtomicLong();
+    private final AtomicBoolean sealDue = new AtomicBoolean();
     private volatile boolean seen;
     private volatile boolean closed;
 
@@ -87,6 +90,7 @@ public final class DamageMonitor {
     public void found(CorruptionException corruption) {
         if (damage.add(corruption)) {
             seen = true;
+            sealDue.set(true);
             worker.wake();
         }
     }
@@ -134,6 +138,9 @@ public final class DamageMonitor {
                 return 0;
             }
             save();
+            if (sealDue.getAndSet(false)) { // only once, since each attempt starts a new segment
+                merger.sealIfActive(damage.segments());
+            }
             mendInBackground();
             return damage.files().isEmpty() && save() ? Worker.UNTIL_WOKEN : POLL_NANOS;
         } catch (IOException | StaveException | OutOfMemoryError e) {

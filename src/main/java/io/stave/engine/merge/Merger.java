@@ -159,7 +159,8 @@ public final class Merger {
         }
     }
 
-    private void sealIfActive(List<Segment> damaged) {
+    /** Seals the log if any of these segments is part of it. Its hint then comes from memory, not from its records. */
+    public void sealIfActive(List<Segment> damaged) {
         if (damaged.stream().anyMatch(segment -> segment.state() == Segment.State.ACTIVE)) {
             StaveException unused = sealLog(); // a segment that stays unsealed is skipped
         }
