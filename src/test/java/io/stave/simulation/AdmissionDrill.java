@@ -51,7 +51,7 @@ final class AdmissionDrill {
                             drill::freeSpace,
                             drill::freeSpace,
                             drill::freeOtherValues,
-                            drill::compete,
+                            drill::compete, drill::waitForThoseAhead,
                             drill::crowd));
             side.check();
             side.reopen();
@@ -198,6 +198,24 @@ final class AdmissionDrill {
         assertTrue(
                 accepted >= (spare - nextSegment - 1_500) / (length + overhead(0)),
                 () -> "only " + accepted + " puts are accepted with " + spare + " spare bytes");
+    }
+
+    /** A put that is on the disk but not yet finished counts twice at first. That must not get the next one refused. */
+    private void waitForThoseAhead() {
+        side.open();
+        volume.fillUntil(dice.of(6_000, 10_000));
+        run.idle(Duration.ofSeconds(3));
+        if (volume.spare() < 3_000) {
+            return; // a new segment has taken the rest
+        }
+        side.slowDownFsyncs(Duration.ofSeconds(1));
+        CompletableFuture<?> ahead = side.putAsync(0, 2_000, SYNC);
+        run.idle(Duration.ofMillis(500));
+        long spare = volume.spare();
+        if (spare > 1_000) {
+            side.put(1, (int) Math.min(spare - 900, 8_000));
+        }
+        Simulation.join(ahead);
     }
 
     /** Another program takes all free space. The file RESERVE lets the store be emptied all the same. */

@@ -109,7 +109,7 @@ final class CheckpointDrill {
                         .sorted()
                         .toList(),
                 dataFiles(target));
-        assertTrue(durable.has("CHECKPOINT") && !target.has("CHECKPOINT.tmp"), "the markers");
+        assertTrue(durable.has("CHECKPOINT") && !durable.has("CHECKPOINT.tmp"), "the markers");
         assertEquals(side.liveBlobs(target).size(), report.blobs(), side.drops ? report.blobs() : 0);
         assertNull(report.preserved());
         assertFalse(

@@ -38,7 +38,7 @@ final class GrowthDrill {
             GrowthDrill drill = new GrowthDrill(run, dice, side);
             run.ledger.make(
                     Check.GROWTH,
-                    run.inTurn(dice, drill::mergeLinked, drill::mergeLinkedInBackground, drill::decompress));
+                    run.inTurn(dice, drill::mergeLinked, drill::mergeLinkedInBackground, drill::decompress, drill::decompressAfterGarbage));
             side.check();
         }
     }
@@ -142,5 +142,19 @@ final class GrowthDrill {
         Disks.list(side.files, ".seg")
                 .forEach(name -> assertFalse(Disks.header(side.files, name).compressed(), name));
         assertEquals(List.of(), side.store().health().problems());
+    }
+
+    /** One merge first frees the space, and then decompresses what did not fit before. */
+    private void decompressAfterGarbage() {
+        side.options = side.options.compression(Compression.ZSTD);
+        side.open();
+        int keys = dice.of(1, 2, 20);
+        IntStream.range(0, keys).forEach(key -> side.put(key, Arrays.copyOf(side.value(300), 4_000), WriteOptions.defaults()));
+        side.store().merge();
+        side.options = side.options.compression(Compression.NONE);
+        side.reopen();
+        volume.fill();
+        volume.fillers().filter(key -> key % 3 == 0).forEach(side::delete); side.store().merge();
+        Disks.list(side.files, ".seg").forEach(name -> assertFalse(Disks.header(side.files, name).compressed(), name));
     }
 }

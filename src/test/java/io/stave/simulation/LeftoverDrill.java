@@ -160,6 +160,11 @@ final class LeftoverDrill {
         SimulatedDirectory restored = new SimulatedDirectory();
         side.open();
         SimulatedRestore.run(run.host.access(side.checkpoint()), run.host.access(restored));
+        for (int i = run.either(dice) ? 3 : 0; i > 0; i--) { // each crash skips ids, beyond those that the copy reserves
+            side.put(0, 10);
+            side.kill();
+            side.open();
+        }
         side.put(0, 10);
         MergeReport report = side.store().merge(List.of(side.newest(1).segmentId()));
         String output = SegmentNames.segment(report.outputs().get(0));

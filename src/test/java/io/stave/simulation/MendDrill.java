@@ -94,8 +94,12 @@ final class MendDrill {
             }
             if (i >= 2) {
                 Disks.delete(files, DamagedFiles.hint(victim.file()));
+            } else if (dice.oneIn(2)) {
+                files.flip(victim.file(), (int) Disks.manifest(side.files).segment(victim.segmentId()).orElseThrow().length() - 1);
             }
-            RepairPlan plan = repairer.repair(files, diverged, offered);
+            SimulatedDirectory useless = Disks.copy(backup);
+            Disks.copy(files, useless, victim.file());
+            RepairPlan plan = repairer.repair(files, diverged, useless, offered);
             assertEquals(
                     List.of(victim.file()),
                     plan.copies().stream().map(Copy::file).toList());

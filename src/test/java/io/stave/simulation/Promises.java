@@ -139,8 +139,10 @@ final class Promises {
         boolean dropsWait = views().anyMatch(version -> run.history.hasDroppedKeysOf(oldestView, version));
         long overhead = (long) SEGMENT_OVERHEAD * (before.segments().size() + 1);
         boolean failing = run.host.disk().failures() > errors || run.host.needsRestart();
-        boolean cannotMend = after.damage().segments() > 0 && run.host.faults.shortage() != null;
-        String obstacle = failing ? "a fault during the merge" : cannotMend ? "no room to mend damage" : null;
+        boolean leftOut = after.damage().segments() > 0
+                || after.segments().stream().anyMatch(segment -> segment.state() == SegmentStats.State.ACTIVE && segment.deadBytes() > 0);
+        boolean noRoom = leftOut && run.host.faults.shortage() != null;
+        String obstacle = failing ? "a fault during the merge" : noRoom ? "no room to mend or seal a segment" : null;
         run.ledger.makeUnless(obstacle, Check.MERGE_GARBAGE, () -> {
             assertTrue(dropsWait || after.unfinishedDrops() == 0, "a merge has left a drop unfinished");
             long delayed = dropsWait ? 5 * longestSegment(after) + after.space().liveBytes() / 4 : 0;
