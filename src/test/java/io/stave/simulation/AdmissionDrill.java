@@ -51,7 +51,8 @@ final class AdmissionDrill {
                             drill::freeSpace,
                             drill::freeSpace,
                             drill::freeOtherValues,
-                            drill::compete, drill::waitForThoseAhead,
+                            drill::compete,
+                            drill::waitForThoseAhead,
                             drill::crowd));
             side.check();
             side.reopen();

@@ -38,7 +38,12 @@ final class GrowthDrill {
             GrowthDrill drill = new GrowthDrill(run, dice, side);
             run.ledger.make(
                     Check.GROWTH,
-                    run.inTurn(dice, drill::mergeLinked, drill::mergeLinkedInBackground, drill::decompress, drill::decompressAfterGarbage));
+                    run.inTurn(
+                            dice,
+                            drill::mergeLinked,
+                            drill::mergeLinkedInBackground,
+                            drill::decompress,
+                            drill::decompressAfterGarbage));
             side.check();
         }
     }
@@ -149,12 +154,15 @@ final class GrowthDrill {
         side.options = side.options.compression(Compression.ZSTD);
         side.open();
         int keys = dice.of(1, 2, 20);
-        IntStream.range(0, keys).forEach(key -> side.put(key, Arrays.copyOf(side.value(300), 4_000), WriteOptions.defaults()));
+        IntStream.range(0, keys)
+                .forEach(key -> side.put(key, Arrays.copyOf(side.value(300), 4_000), WriteOptions.defaults()));
         side.store().merge();
         side.options = side.options.compression(Compression.NONE);
         side.reopen();
         volume.fill();
-        volume.fillers().filter(key -> key % 3 == 0).forEach(side::delete); side.store().merge();
-        Disks.list(side.files, ".seg").forEach(name -> assertFalse(Disks.header(side.files, name).compressed(), name));
+        volume.fillers().filter(key -> key % 3 == 0).forEach(side::delete);
+        side.store().merge();
+        Disks.list(side.files, ".seg")
+                .forEach(name -> assertFalse(Disks.header(side.files, name).compressed(), name));
     }
 }

@@ -160,7 +160,9 @@ final class LeftoverDrill {
         SimulatedDirectory restored = new SimulatedDirectory();
         side.open();
         SimulatedRestore.run(run.host.access(side.checkpoint()), run.host.access(restored));
-        for (int i = run.either(dice) ? 3 : 0; i > 0; i--) { // each crash skips ids, beyond those that the copy reserves
+        for (int i = run.either(dice) ? 3 : 0;
+                i > 0;
+                i--) { // each crash skips ids, beyond those that the copy reserves
             side.put(0, 10);
             side.kill();
             side.open();

@@ -95,7 +95,13 @@ final class MendDrill {
             if (i >= 2) {
                 Disks.delete(files, DamagedFiles.hint(victim.file()));
             } else if (dice.oneIn(2)) {
-                files.flip(victim.file(), (int) Disks.manifest(side.files).segment(victim.segmentId()).orElseThrow().length() - 1);
+                files.flip(
+                        victim.file(),
+                        (int) Disks.manifest(side.files)
+                                        .segment(victim.segmentId())
+                                        .orElseThrow()
+                                        .length()
+                                - 1);
             }
             SimulatedDirectory useless = Disks.copy(backup);
             Disks.copy(files, useless, victim.file());

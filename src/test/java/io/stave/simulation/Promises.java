@@ -140,7 +140,8 @@ final class Promises {
         long overhead = (long) SEGMENT_OVERHEAD * (before.segments().size() + 1);
         boolean failing = run.host.disk().failures() > errors || run.host.needsRestart();
         boolean leftOut = after.damage().segments() > 0
-                || after.segments().stream().anyMatch(segment -> segment.state() == SegmentStats.State.ACTIVE && segment.deadBytes() > 0);
+                || after.segments().stream()
+                        .anyMatch(segment -> segment.state() == SegmentStats.State.ACTIVE && segment.deadBytes() > 0);
         boolean noRoom = leftOut && run.host.faults.shortage() != null;
         String obstacle = failing ? "a fault during the merge" : noRoom ? "no room to mend or seal a segment" : null;
         run.ledger.makeUnless(obstacle, Check.MERGE_GARBAGE, () -> {

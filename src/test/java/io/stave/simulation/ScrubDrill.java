@@ -172,7 +172,8 @@ final class ScrubDrill implements StoreListener {
             assertThrows(CorruptionException.class, () -> side.read(side.store(), 12));
             run.idle(Duration.ofSeconds(5));
             assertTrue(side.store().health().describe().contains(victim.file()));
-            assertEquals(10, side.store().range(side.keys.key(30), side.keys.key(40)).count(), "a scan of other keys");
+            assertEquals(
+                    10, side.store().range(side.keys.key(30), side.keys.key(40)).count(), "a scan of other keys");
             if (drops) {
                 side.drop(12, 13);
             } else {

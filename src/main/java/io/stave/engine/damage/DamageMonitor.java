@@ -1,6 +1,5 @@
 package io.stave.engine.damage;
 
-import java.util.concurrent.atomic.AtomicBoolean;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.stave.CorruptionException;
 import io.stave.StaveException;
@@ -28,6 +27,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
