@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import io.stave.Snapshot;
 import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -69,6 +70,7 @@ final class CheckpointDrill {
                                     drill::crash,
                                     drill::damageBoth,
                                     drill::damageUnnoticed,
+drill::damageDropped,
                                     drill::closeMeanwhile,
                                     drill::useWrongDirectory,
                                     () -> {})
@@ -232,6 +234,26 @@ final class CheckpointDrill {
         assertEquals(List.of(), dataFiles(fresh));
         assertTrue(side.store().health().describe().contains(file));
         side.put(key, 100);
+        side.store().merge();
+    }
+
+    /** Damage in the value of a dropped key fails no checkpoint, even before the purge has reached that key. */
+    private void damageDropped() {
+        int key = side.anyKey();
+        byte[] value = Keys.value(dice.below(1 << 30), dice.of(100, BLOB_LENGTH));
+        side.put(key, value, WriteOptions.defaults());
+        side.seal();
+        String file = holder(value);
+        run.log("damage " + file + ", and drop its key");
+        side.files.flip(file, Disks.indexOf(side.files, file, value));
+        side.drops = true;
+        try (Snapshot unused = side.store().snapshot()) {
+            side.drop(key, key + 1);
+            run.idle(Duration.ofMillis(100));
+        }
+        SimulatedDirectory fresh = new SimulatedDirectory();
+        side.checkpoint(run.host.access(fresh), anyOptions().verify(true));
+        side.assertHolds(fresh, side.versions);
         side.store().merge();
     }
 

@@ -305,6 +305,8 @@ final class PurgeDrill {
         }
         Stats before = side.store().peekStats();
         MergeReport report = side.store().merge();
-        assertEquals(before.space().diskBytes() - stats().space().diskBytes(), report.bytesReclaimed(), 250);
+        if (run.configuration.stallRate() == 0) { // or the background purge can run between these calls
+            assertEquals(before.space().diskBytes() - stats().space().diskBytes(), report.bytesReclaimed(), 250);
+        }
     }
 }

@@ -117,9 +117,9 @@ public final class DamageMonitor {
         AtomicReference<Verdict> verdict = new AtomicReference<>(Verdict.UNKNOWN);
         worker.call(() -> {
             verdict.set(verify(file));
-            if (verdict.get() == Verdict.DAMAGED && store.segments.named(file) != null) {
-                tryMend();
-                verdict.set(store.segments.named(file) == null ? Verdict.GONE : Verdict.DAMAGED);
+            if (verdict.get() == Verdict.DAMAGED) {
+                tryMend(); // also releases the blobs of dropped keys
+                verdict.set(isInUse(file) ? Verdict.DAMAGED : Verdict.GONE);
             }
         });
         return Objects.requireNonNull(verdict.get());
@@ -187,7 +187,7 @@ public final class DamageMonitor {
             }
             return verdict;
         } catch (CorruptionException e) {
-            if (store.segments.named(file) == null && liveBlob(file) == null) {
+            if (!isInUse(file)) {
                 return Verdict.GONE;
             }
             store.events.corruption(e);
@@ -218,6 +218,10 @@ public final class DamageMonitor {
         }
         SegmentVerifier.scan(store.directory, segment.listed(), record -> ensureOpen());
         return Verdict.INTACT;
+    }
+
+    private boolean isInUse(String file) {
+        return store.segments.named(file) != null || liveBlob(file) != null;
     }
 
     private @Nullable BlobReference liveBlob(String file) {
