@@ -346,8 +346,9 @@ final class RepairCase {
         if (side.drops && damaged.lostManifest && version == 0 && expected.versions[key] != side.versions[key]) {
             return true; // MERGED may list a drop that hides the older value
         }
+        boolean isLost = damaged.allLost().anyMatch(lost -> isGone(lost) && lost.appliesTo(key));
         if (version == 0
-                && damaged.allLost().anyMatch(lost -> isGone(lost) && lost.appliesTo(key))
+                && isLost
                 && offeredDeletes.stream()
                         .anyMatch(delete -> delete.appliesTo(key) && delete.sequence() > expected.versions[key])) {
             return true; // another file has had a delete between the older value and the lost one
@@ -362,7 +363,9 @@ final class RepairCase {
         boolean mayBeMerged = plans.stream()
                 .anyMatch(plan -> plan.rebuild() != null
                         && plan.rebuild().warnings().toString().contains(Rebuild.MAY_BE_MERGED));
-        return (mayBeMerged && expected.versions[key] == 0 && offered.contains(version))
+        // Such a segment may have a deleted value, or one between the older value and the lost one.
+        boolean fromMerged = expected.versions[key] == 0 || (isLost && version > expected.versions[key]);
+        return (mayBeMerged && fromMerged && offered.contains(version))
                 || plans.stream()
                         .flatMap(plan -> plan.unconfirmed().stream())
                         .anyMatch(put -> put.version() == version && !expected.isNewerThan(key, version));

@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import java.util.Comparator;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -115,13 +116,18 @@ final class Repairs {
         }
         run.reader.close();
         Operation.PUT.run(run, dice);
-        for (SegmentStats segment : run.store().stats().segments()) {
-            if (segment.state() == SegmentStats.State.ACTIVE && segment.maxVersion() >= run.history.lastVersion()) {
-                run.log("delete " + segment.fileName());
-                Disks.delete(run.host.disk(), segment.fileName());
-                run.reach(Milestone.ACTIVE_SEGMENT_DELETED);
-            }
-        }
+        // An earlier segment, or one with a hint, may be in the middle of its seal.
+        run.store().stats().segments().stream()
+                .filter(segment -> segment.state() == SegmentStats.State.ACTIVE)
+                .filter(segment -> segment.maxVersion() >= run.history.lastVersion())
+                .max(Comparator.comparingLong(SegmentStats::maxVersion))
+                .filter(segment -> Disks.list(run.host.disk(), "").stream()
+                        .noneMatch(name -> name.startsWith(HintFile.name(segment.id()))))
+                .ifPresent(segment -> {
+                    run.log("delete " + segment.fileName());
+                    Disks.delete(run.host.disk(), segment.fileName());
+                    run.reach(Milestone.ACTIVE_SEGMENT_DELETED);
+                });
         if (dice.oneIn(2)) {
             run.idle(Duration.ofSeconds(5));
             run.host.kill();
