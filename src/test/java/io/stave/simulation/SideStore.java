@@ -369,11 +369,11 @@ final class SideStore implements AutoCloseable {
                 .toList();
     }
 
-    /** The record of a key's value. */
+    /** The record of a key's value. The inputs of a merge may not be deleted yet. */
     Stored newest(int key) {
         return records(files).stream()
                 .filter(record -> record.sequence() == versions[key])
-                .findAny()
+                .reduce((input, output) -> output)
                 .orElseThrow();
     }
 
