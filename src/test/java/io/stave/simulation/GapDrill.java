@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Compression;
 import io.stave.Stave;
+import io.stave.engine.backup.SimulatedRestore;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.repair.Copy;
 import io.stave.engine.repair.Damage;
@@ -54,6 +55,7 @@ final class GapDrill {
                             drill::destroyedSegment,
                             drill::mergedAway,
                             drill::forkWithTheSameKeys,
+                            drill::forkOfTheSource,
                             drill::passingDamage));
         }
     }
@@ -242,6 +244,28 @@ final class GapDrill {
         files.damage(name, new byte[0]);
         assertEquals(lost.length, repairer.repair(files, backup).losses().keys());
         repairer.assertRepaired(files, side.without(lost));
+    }
+
+    /** A restored store keeps the history of its source, and so tells the source's backups from those of a fork. */
+    private void forkOfTheSource() {
+        side.close();
+        SimulatedDirectory ofFork;
+        try (SideStore fork = side.fork()) {
+            fork.putAll(300);
+            ofFork = fork.checkpoint();
+        }
+        side.open();
+        side.putAll(300);
+        SimulatedDirectory backup = side.checkpoint();
+        side.close();
+        side.files = new SimulatedDirectory();
+        SimulatedRestore.run(run.host.access(backup), run.host.access(side.files));
+        side.open();
+        side.store().merge();
+        side.close();
+        SimulatedDirectory files = side.copyWithout(side.newest(5).file());
+        assertEquals(List.of(), unconfirmed(repairer.repair(files, ofFork, backup)));
+        repairer.assertRepaired(files, side.versions);
     }
 
     /** A segment that is marked as damaged, but intact, needs nothing from a backup. */

@@ -47,7 +47,10 @@ public final class CheckpointManifest {
                 .withLosses(source.losses());
     }
 
-    /** Adds the source's history, by which an open recognizes its keydir image (I17), and an update a rollback. */
+    /**
+     * Adds the source's history. By that, an open recognizes its keydir image (I17), an update a rollback, and a repair
+     * the backups of a fork (I21).
+     */
     static Manifest withHistory(Manifest next, Manifest source, long version) {
         long ceiling = Math.max(next.sequenceCeiling(), version + 1); // an empty fork epoch would be discarded
         return next.withSequenceCeiling(ceiling).withHistory(source.history().fork(version, next.storeId(), ceiling));

@@ -223,12 +223,10 @@ final class CheckpointTarget implements Closeable {
                 }
             }
             directory.forceNames();
-            installed = CheckpointManifest.withoutHistory(source, segments, previous);
-            if (!becomesStore) {
-                installed = CheckpointManifest.withHistory(installed, source, version);
-            } else if (copier.hasImage()) {
-                installed = CheckpointManifest.withHistoryOfWholeStore(installed, source, version);
-            }
+            Manifest bare = CheckpointManifest.withoutHistory(source, segments, previous);
+            installed = becomesStore
+                    ? CheckpointManifest.withHistoryOfWholeStore(bare, source, version)
+                    : CheckpointManifest.withHistory(bare, source, version);
             ManifestFile.install(directory, installed);
         } catch (ForceFailedException e) {
             // Either MANIFEST may be installed, so keep the files of both.

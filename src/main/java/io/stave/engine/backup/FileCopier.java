@@ -153,11 +153,6 @@ final class FileCopier {
         }
     }
 
-    /** Whether the source has a keydir image. */
-    boolean hasImage() throws IOException {
-        return !KeydirImage.files(source).isEmpty();
-    }
-
     /**
      * Gives the target the source's keydir image, or none if that fails. The tables are not read, since every open
      * verifies them.
