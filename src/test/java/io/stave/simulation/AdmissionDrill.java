@@ -210,10 +210,11 @@ final class AdmissionDrill {
             return; // a new segment has taken the rest
         }
         side.slowDownFsyncs(Duration.ofSeconds(1));
+        List<String> segments = Disks.list(side.files, ".seg");
         CompletableFuture<?> ahead = side.putAsync(0, 2_000, SYNC);
         run.idle(Duration.ofMillis(500));
         long spare = volume.spare();
-        if (spare > 1_000) {
+        if (spare > 1_000 && segments.equals(Disks.list(side.files, ".seg"))) { // a roll in flight reserves more
             side.put(1, (int) Math.min(spare - 900, 8_000));
         }
         Simulation.join(ahead);

@@ -1,6 +1,5 @@
 package io.stave.simulation;
 
-import io.stave.Snapshot;
 import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -12,6 +11,7 @@ import io.stave.CheckpointFile;
 import io.stave.CheckpointOptions;
 import io.stave.CheckpointReport;
 import io.stave.CorruptionException;
+import io.stave.Snapshot;
 import io.stave.Stave;
 import io.stave.StoreClosedException;
 import io.stave.StoreIOException;
@@ -70,7 +70,7 @@ final class CheckpointDrill {
                                     drill::crash,
                                     drill::damageBoth,
                                     drill::damageUnnoticed,
-drill::damageDropped,
+                                    drill::damageDropped,
                                     drill::closeMeanwhile,
                                     drill::useWrongDirectory,
                                     () -> {})

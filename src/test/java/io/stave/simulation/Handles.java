@@ -127,7 +127,8 @@ final class Handles {
     /** The bounds of ranges are between keys, so neighbors count too. */
     private boolean isContended(Open one) {
         Value[] atStart = one.start.states().get(0);
-        return one.touched.stream()
+        return mayHaveForgottenDrops(one)
+                || one.touched.stream()
                         .anyMatch(key ->
                                 key < atStart.length && atStart[key] != null && atStart[key].expiry != Value.NO_EXPIRY)
                 || run.history.after(one.version).stream()
@@ -135,6 +136,17 @@ final class Handles {
                         .anyMatch(effect -> !one.touched
                                 .get(Math.max(0, effect.first() - 1), Math.max(effect.first(), effect.end()) + 1)
                                 .isEmpty());
+    }
+
+    /** A handle remembers later drops only within its memory limit. */
+    private boolean mayHaveForgottenDrops(Open one) {
+        long drops = run.history.after(one.version).stream()
+                .flatMap(commit -> commit.effects().stream())
+                .filter(Effect.Drop.class::isInstance)
+                .count();
+        return one.isolation == Isolation.SNAPSHOT
+                && drops * (2L * run.keys.key(0).length + 200)
+                        > run.host.options().snapshotBytes();
     }
 
     void closeAll() {

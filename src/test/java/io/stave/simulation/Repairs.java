@@ -1,6 +1,5 @@
 package io.stave.simulation;
 
-import java.util.Comparator;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -36,6 +35,7 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -53,6 +53,7 @@ final class Repairs {
 
     private final Simulation run;
     private final Set<String> damagedCaches = new HashSet<>();
+    private final Set<Value> revived = new HashSet<>();
     private boolean lostCaches;
 
     /** A repair leaves a segment alone that the MANIFEST does not list, so a later one may still find its damage. */
@@ -460,7 +461,11 @@ final class Repairs {
                     ? "a damaged record"
                     : cut && injury.follows(key)
                             ? "a damaged end of the log"
-                            : whyInDoubt(key, injury.held(key), entry, plans);
+                            : entry == null
+                                            && revived.contains(state[key])
+                                            && plans.stream().anyMatch(Repairs::hasSupplier)
+                                    ? "a value that an earlier repair has brought back"
+                                    : whyInDoubt(key, injury.held(key), entry, plans);
             run.ledger.failed(
                     Check.REPAIR,
                     fault,
@@ -469,6 +474,9 @@ final class Repairs {
             assertTrue(entry == null || run.workload.wasWritten(key, entry.value()), "a value that was never written");
             changed++;
             state[key] = entry == null ? null : Value.of(entry);
+            if (entry != null) {
+                revived.add(state[key]);
+            }
         }
         // A key whose tombstone or drop is lost too seems to have had a value.
         long deleted = (dropsLost || cut
@@ -478,6 +486,10 @@ final class Repairs {
                 .count();
         assertTrue(plans.get(0).losses().keys() <= changed + deleted, "intact keys are reported as lost");
         return state;
+    }
+
+    private static boolean hasSupplier(RepairPlan plan) {
+        return plan.damages().stream().anyMatch(damage -> damage.reason().contains("replace lost ones"));
     }
 
     private static boolean hasUnnamedLoss(RepairPlan plan) {
