@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -128,6 +129,10 @@ final class SalvageDrill implements SalvagedRestore.Progress {
             }
             assertEquals(0, salvage(run.host.access(damaged), later).losses().keys());
             assertSalvaged(state);
+            assertNotEquals(
+                    Disks.manifest(side.files).storeId(),
+                    Disks.manifest(target).storeId(),
+                    "a repair would take the later backups for its own");
         }
     }
 

@@ -94,6 +94,11 @@ public record RepairPlan(
                 manifest, damages, hints, tables, drops, newManifest, values, losses, mayHaveHeldDrops, copies);
     }
 
+    RepairPlan with(Manifest other) {
+        return new RepairPlan(
+                other, damages, hints, tables, drops, rebuild, unconfirmed, losses, mayHaveHeldDrops, copies);
+    }
+
     RepairPlan with(Losses found) {
         return new RepairPlan(
                 manifest, damages, hints, tables, drops, rebuild, unconfirmed, found, mayHaveHeldDrops, copies);

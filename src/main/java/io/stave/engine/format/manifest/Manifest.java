@@ -1,5 +1,6 @@
 package io.stave.engine.format.manifest;
 
+import java.util.stream.Stream;
 import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.DropChanges;
 import io.stave.engine.io.StoreId;
@@ -164,6 +165,23 @@ public record Manifest(
     /** Returns a copy of the same generation, with a new retention state. */
     public Manifest withRetention(@Nullable RetentionState nowKept) {
         return copy(nowKept, history, drops, losses, damagedBlobs);
+    }
+
+    /** Returns that of a new store, whose first origin is this one. All segments must be sealed. */
+    public Manifest withNewStoreId() {
+        return new Manifest(
+                StoreId.random(),
+                secret,
+                generation,
+                sequenceCeiling,
+                segmentIdCeiling,
+                Stream.concat(Stream.of(storeId), origins.stream()).toList(),
+                segments,
+                retention,
+                history,
+                drops,
+                losses,
+                damagedBlobs);
     }
 
     /** Returns a copy of the same generation, with a new history. */

@@ -1,5 +1,7 @@
 package io.stave.engine.query.snapshot;
 
+import io.stave.engine.support.Background;
+import io.stave.SegmentStats;
 import static io.stave.engine.support.TestSettings.INLINE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -190,13 +192,15 @@ class SnapshotDamageTest {
     }
 
     @Test
-    void skippingCorruptionInActiveSegmentSkipsTheRestOfIt() throws IOException {
+    void damagedActiveSegmentIsSealedSoThatOnlyItsCorruptRecordIsSkipped() throws IOException {
         fill();
         damage(segment(3), LINK + offset(2));
         try (Snapshot snapshot = store.snapshot()) {
+            assertThrows(CorruptionException.class, () -> snapshot.get(key(16).getBytes(UTF_8)));
+            Background.await(() -> store.stats().segments().get(2).state() == SegmentStats.State.SEALED);
             List<Long> skipped = new ArrayList<>();
-            assertEquals(keys(16, 17, 18, 19), walk(snapshot.entriesInDiskOrder(), skipped));
-            assertEquals(List.of(4L * RECORD), skipped);
+            assertEquals(keys(16), walk(snapshot.entriesInDiskOrder(), skipped));
+            assertEquals(List.of((long) RECORD), skipped);
         }
     }
 
