@@ -1,5 +1,7 @@
 package io.stave.simulation;
 
+import java.io.UncheckedIOException;
+import io.stave.StoreIOException;
 import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -56,6 +58,7 @@ final class GapDrill {
                             drill::mergedAway,
                             drill::forkWithTheSameKeys,
                             drill::forkOfTheSource,
+drill::interruptedRebuild,
                             drill::passingDamage));
         }
     }
@@ -266,6 +269,35 @@ final class GapDrill {
         SimulatedDirectory files = side.copyWithout(side.newest(5).file());
         assertEquals(List.of(), unconfirmed(repairer.repair(files, ofFork, backup)));
         repairer.assertRepaired(files, side.versions);
+    }
+
+    /** The backup has a put and its tombstone in two segments. A repeated repair must not keep only the first. */
+    private void interruptedRebuild() {
+        side.seal();
+        side.delete(5);
+        side.put(6, 10);
+        SimulatedDirectory backup = side.checkpoint();
+        side.store().merge();
+        side.close();
+        SimulatedDirectory damaged = side.copyWithout("MANIFEST", "MERGED", DamagedFiles.hint(side.newest(7).file()));
+        side.newest(7).damageIn(damaged);
+        for (int calls = dice.upTo(3); ; calls += 3) {
+            SimulatedDirectory files = Disks.copy(damaged);
+            ProcessDirectory process = run.host.access(files);
+            process.dieAfter(calls);
+            try {
+                repairer.repair(process, files, backup);
+                return;
+            } catch (UncheckedIOException | StoreIOException e) {
+                assertTrue(process.isDead(), e::toString);
+            }
+            SimulatedDirectory left = files.afterCrash(Disks.anyCrash(files, dice));
+            repairer.repair(left);
+            try (Stave store = side.open(left)) {
+                assertEquals(0, side.read(store, 5), "a deleted key is back");
+            }
+            assertEquals(List.of(), Disks.list(left, ".tmp"));
+        }
     }
 
     /** A segment that is marked as damaged, but intact, needs nothing from a backup. */

@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>Keep every file that will be replaced, and any unreferenced blobs, in {@code quarantine/}. Replace those of
  *       which a backup has an intact {@link Copy}.
  *   <li>Write the valid records of damaged segments, and those that {@link SpareSegments} and {@link BackupRecords}
- *       supply, to new segments, and sync them.
+ *       supply, to new segments, and sync them. If the MANIFEST is rebuilt, a {@link RebuildMarker} exists meanwhile.
  *   <li>If the MANIFEST is rebuilt, record the new list in {@code MERGED}, and then durably delete all hints, whose
  *       filters depend on the old secret.
  *   <li>Install a MANIFEST that lists the new segments instead.
@@ -287,6 +287,11 @@ public final class Repair {
             directory.forceNames();
         }
         Manifest reserved = reserve();
+        List<RebuildMarker> earlier = RebuildMarker.among(directory.list());
+        RebuildMarker marker = new RebuildMarker(lastId + 1, reserved.segmentIdCeiling());
+        if (plan.rebuild() != null) {
+            marker.create(directory);
+        }
         List<ListedSegment> segments = new ArrayList<>(reserved.segments());
         plan.ownDamages().forEach(damage -> segments.remove(damage.segment()));
         for (Damage damage : plan.damages()) {
@@ -303,6 +308,7 @@ public final class Repair {
         Manifest repaired =
                 reserved.withSegments(segments).withDrops(unfinished).withLosses(losses(plan, leaving));
         if (plan.rebuild() != null) {
+            marker.delete(directory);
             prepareForNewManifest(repaired);
         }
         ManifestFile.install(directory, repaired);
@@ -313,6 +319,9 @@ public final class Repair {
         }
         for (Damage damage : plan.ownDamages()) {
             directory.delete(HintFile.name(damage.segment().id()));
+        }
+        for (RebuildMarker obsolete : earlier) {
+            directory.delete(obsolete.name());
         }
         directory.forceNames();
     }

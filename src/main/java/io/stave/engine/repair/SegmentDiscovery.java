@@ -145,14 +145,18 @@ final class SegmentDiscovery {
 
     private void discover() throws IOException {
         Set<Long> withoutHeader = new TreeSet<>();
-        for (String name : directory.list()) {
+        List<String> names = directory.list();
+        List<RebuildMarker> unfinished = RebuildMarker.among(names);
+        for (String name : names) {
             Matcher file = FILE.matcher(name);
             long id = file.matches() ? Long.parseLong(file.group(1), 16) : 0;
             if (id == 0) {
                 continue;
             }
             lastId = Math.max(lastId, id);
-            if (BlobNames.parseBlob(name).isPresent()) {
+            if (unfinished.stream().anyMatch(marker -> marker.covers(id))) {
+                unidentified.add(new Rebuild.Leftover(name, "an interrupted repair has written it"));
+            } else if (BlobNames.parseBlob(name).isPresent()) {
                 addBlob(name, id);
             } else if (name.endsWith(HintFile.SUFFIX)) {
                 withoutHeader.add(id); // until its segment, which sorts after it, proves otherwise

@@ -51,7 +51,7 @@ public final class StoreFiles {
         /** No store reads it. */
         UNUSED(OLD_KEYDIR, QUARANTINE),
         /** Also the name of any other kind with this suffix. */
-        TEMPORARY("(memory|deleted)-.*\\.tmp");
+        TEMPORARY("(memory|deleted|rebuild)-.*\\.tmp");
 
         private final Pattern names;
 
@@ -64,7 +64,7 @@ public final class StoreFiles {
 
     /** The temporary files that only a crash leaves behind. */
     private static final Pattern LEFTOVER =
-            Pattern.compile("([0-9a-f]{16}\\.(seg|hint|blob)|keydir-[0-9a-f]{2}\\.table|memory-.*|SCRUB)\\.tmp");
+            Pattern.compile("([0-9a-f]{16}\\.(seg|hint|blob)|keydir-[0-9a-f]{2}\\.table|(memory|rebuild)-.*|SCRUB)\\.tmp");
 
     private static final Pattern FOREIGN_MANIFEST = Pattern.compile("MANIFEST-[0-9]+");
 
