@@ -256,6 +256,9 @@ final class LeftoverDrill {
      * A restored store has merged all that it has inherited. Those inputs are garbage, not newer files of its source.
      */
     private void mergedInheritance() {
+        if (dice.oneIn(2)) { // then the restored store writes nothing at all
+            IntStream.range(0, KEYS).forEach(side::delete);
+        }
         SimulatedDirectory checkpoint = side.checkpoint();
         side.close();
         side.files = new SimulatedDirectory();

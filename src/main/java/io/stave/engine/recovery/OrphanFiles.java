@@ -193,7 +193,9 @@ public final class OrphanFiles {
             return false; // early releases did not record the sequences that a merge dropped, so only ids can tell
         }
         // The source of a checkpoint goes on using the sequences that the checkpoint skips.
-        long known = own || mayHaveMerged() ? ManifestEditor.lastKnownSequence(manifest) : sealed;
+        long known = own || mayHaveMerged()
+                ? ManifestEditor.lastKnownSequence(manifest)
+                : Math.max(sealed, manifest.lastInheritedSequence());
         // Only a merge after this MANIFEST can have put old and new records into one file.
         long conclusive = MergedFile.precedes(merged, manifest) ? sealed : 0;
         long end = RecordSearch.dataEnd(file, SegmentHeader.LENGTH);

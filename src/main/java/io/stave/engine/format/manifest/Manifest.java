@@ -312,6 +312,16 @@ public record Manifest(
                         .anyMatch(epoch -> !epoch.isTagged() && !isFork(epoch));
     }
 
+    /** The last write that a checkpoint or a restored store has from its origins, or 0 if the history lacks that. */
+    public long lastInheritedSequence() {
+        List<History.Epoch> epochs = history.epochs();
+        int index = epochs.stream().map(History.Epoch::id).toList().indexOf(storeId.high());
+        while (index >= 0 && isFork(epochs.get(index))) {
+            index--;
+        }
+        return index < 0 ? 0 : epochs.get(index).last();
+    }
+
     private boolean isFork(History.Epoch epoch) {
         return epoch.id() == storeId.high() || origins.stream().anyMatch(origin -> epoch.id() == origin.high());
     }
