@@ -227,7 +227,7 @@ final class Generations {
             SimulatedDirectory damaged = download(id);
             Injury injury = new Injury(run, damaged, dice);
             RepairPlan plan = SalvagedRestore.run(
-                    new Generation(id, run.host.access(damaged)),
+                    new Generation(id, run.host.access(damaged), open(newProcess()).read(id).server()),
                     mends ? withIntactTwin(id) : List.of(),
                     run.host.access(restored),
                     (done, total) -> {});
@@ -252,7 +252,7 @@ final class Generations {
         for (Generation generation : all()) {
             generations.add(generation);
             if (generation.name().equals(id)) {
-                generations.add(new Generation("a twin of " + id, generation.files()));
+                generations.add(new Generation("a twin of " + id, generation.files(), generation.series()));
             }
         }
         return generations;

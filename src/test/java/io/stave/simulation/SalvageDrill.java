@@ -74,9 +74,14 @@ final class SalvageDrill implements SalvagedRestore.Progress {
 
     private RepairPlan salvage(ProcessDirectory files, SimulatedDirectory... later) {
         Generation source = new Generation("the source", files);
-        List<Generation> all = new ArrayList<>();
-        Stream.of(later).forEach(other -> all.add(new Generation("a later one", run.host.access(other))));
-        all.add(source);
+        List<Generation> all = new ArrayList<>(List.of(source));
+        for (SimulatedDirectory other : later) {
+            if (dice.oneIn(2)) {
+                all.add(0, new Generation("a later one", run.host.access(other)));
+            } else {
+                all.add(new Generation("one from before a restore", run.host.access(other), "another series"));
+            }
+        }
         target = new SimulatedDirectory();
         done.clear();
         announced = false;

@@ -54,7 +54,7 @@ public final class BackupGenerations implements Iterable<Generation> {
                 files.put(file.name(), copies.get(0));
             }
         }
-        return new Generation(id, new ReadOnlyFiles() {
+        ReadOnlyFiles stored = new ReadOnlyFiles() {
             @Override
             public Path path() {
                 return Path.of(id);
@@ -78,6 +78,7 @@ public final class BackupGenerations implements Iterable<Generation> {
                 }
                 return repository.openUnverified(copy, name);
             }
-        });
+        };
+        return new Generation(id, stored, backup.server());
     }
 }

@@ -15,13 +15,18 @@ import org.jspecify.annotations.Nullable;
  * it may be that of another store.
  *
  * @param name identifies it to the operator
- * @param isLater whether it is newer than the backup that is being salvaged. Then it supplies only what is known to be
- *     lost, since the rest may have been written afterwards
+ * @param series the same for all backups of one store. Empty for a checkpoint
+ * @param isLater whether it may have later writes than the backup that is being salvaged. Then it supplies only what is
+ *     known to be lost
  */
-public record Generation(String name, StoreDirectory files, boolean isLater) {
+public record Generation(String name, StoreDirectory files, String series, boolean isLater) {
 
     public Generation(String name, StoreDirectory files) {
-        this(name, files, false);
+        this(name, files, "");
+    }
+
+    public Generation(String name, StoreDirectory files, String series) {
+        this(name, files, series, false);
     }
 
     /** Returns null if it is damaged or missing. */

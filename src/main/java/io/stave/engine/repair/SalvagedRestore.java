@@ -95,7 +95,9 @@ public final class SalvagedRestore {
             return StreamSupport.stream(newestFirst.spliterator(), false)
                     .map(other -> {
                         reached[0] |= other.name().equals(source.name());
-                        return new Generation(other.name(), other.files(), marksLater && !reached[0]);
+                        // An older backup of another series may have writes that a restore has undone.
+                        boolean later = !reached[0] || !other.series().equals(source.series());
+                        return new Generation(other.name(), other.files(), other.series(), marksLater && later);
                     })
                     .filter(other -> !other.name().equals(source.name()))
                     .iterator();
