@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import java.util.Arrays;
 import java.io.UncheckedIOException;
 import io.stave.StoreIOException;
 import static io.stave.simulation.SideStore.BLOB_LENGTH;
@@ -58,6 +59,7 @@ final class GapDrill {
                             drill::mergedAway,
                             drill::forkWithTheSameKeys,
                             drill::forkOfTheSource,
+drill::cutOutput,
 drill::interruptedRebuild,
                             drill::passingDamage));
         }
@@ -298,6 +300,23 @@ drill::interruptedRebuild,
             }
             assertEquals(List.of(), Disks.list(left, ".tmp"));
         }
+    }
+
+    /** No file has the length of a compressed output. That its last record is no dictionary shows the truncation. */
+    private void cutOutput() {
+        side.options = side.options.compression(Compression.ZSTD);
+        side.reopen();
+        side.store().merge();
+        side.close();
+        Stored first = side.newest(20);
+        int[] lost = IntStream.range(0, KEYS)
+                .filter(key -> side.newest(key).file().equals(first.file()) && side.newest(key).end() >= first.end())
+                .toArray();
+        SimulatedDirectory files = side.copyWithout("MANIFEST", "MERGED", DamagedFiles.hint(first.file()));
+        files.damage(
+                first.file(), Arrays.copyOf(Disks.read(files, first.file()), first.record().offset() + dice.of(0, 2)));
+        assertTrue(repairer.repair(files).hasLosses(), "a silent loss");
+        repairer.assertRepaired(files, side.without(lost));
     }
 
     /** A segment that is marked as damaged, but intact, needs nothing from a backup. */

@@ -238,7 +238,10 @@ final class RepairInspection {
         }
         String description = reason;
         List<Damage.Range> lost = salvage.lost();
-        if (copies != null && copies.isDamaged()) {
+        if (copies != null && isTruncated(segment, copies, lost)) {
+            description = "it does not end with a copy of its compression dictionary, so it was truncated";
+            lost = withLostEnd(lost, end, copies);
+        } else if (copies != null && copies.isDamaged()) {
             description = copies.damage()
                     + (copies.isLost() ? ", so every compressed value is lost" : ", so the repair restores it")
                     + "; first error " + reason;
@@ -253,6 +256,24 @@ final class RepairInspection {
                 lost,
                 salvage.tail(),
                 lostRecords(directory, segment, lost));
+    }
+
+    /** Where no other file has the segment's length, damage must begin no later than the second copy should. */
+    private static boolean isTruncated(ListedSegment segment, DictionaryCopies copies, List<Damage.Range> lost) {
+        return segment.digest() == 0
+                && segment.isSealed()
+                && copies.firstIntact()
+                && !copies.secondIntact()
+                && lost.stream().noneMatch(range -> range.from() <= copies.recordsTo() && copies.recordsTo() < range.to());
+    }
+
+    /** At least the second copy is missing. */
+    private static List<Damage.Range> withLostEnd(List<Damage.Range> lost, long end, DictionaryCopies copies) {
+        List<Damage.Range> ranges = new ArrayList<>(lost);
+        if (ranges.stream().noneMatch(range -> range.to() == end)) {
+            ranges.add(new Damage.Range(end, end + copies.recordsFrom() - SegmentHeader.LENGTH));
+        }
+        return ranges;
     }
 
     /** Excludes a copy of the dictionary from the lost ranges, since the repair restores it. */
