@@ -1,5 +1,7 @@
 package io.stave.simulation;
 
+import io.stave.WriteOptions;
+import java.time.Duration;
 import java.util.Arrays;
 import java.io.UncheckedIOException;
 import io.stave.StoreIOException;
@@ -59,6 +61,7 @@ final class GapDrill {
                             drill::mergedAway,
                             drill::forkWithTheSameKeys,
                             drill::forkOfTheSource,
+drill::expiredInSpare,
 drill::cutOutput,
 drill::interruptedRebuild,
                             drill::passingDamage));
@@ -317,6 +320,23 @@ drill::interruptedRebuild,
                 first.file(), Arrays.copyOf(Disks.read(files, first.file()), first.record().offset() + dice.of(0, 2)));
         assertTrue(repairer.repair(files).hasLosses(), "a silent loss");
         repairer.assertRepaired(files, side.without(lost));
+    }
+
+    /** A put that has expired hides the older one like a tombstone, although it is newer than all that is lost. */
+    private void expiredInSpare() {
+        byte[] value = side.value(dice.of(10, BLOB_LENGTH));
+        side.put(5, value, WriteOptions.defaults().timeToLive(Duration.ofSeconds(1)));
+        side.versions[5] = 0;
+        side.seal();
+        SimulatedDirectory before = side.copy();
+        side.store().merge();
+        side.close();
+        String output = side.newest(7).file();
+        SimulatedDirectory files = side.copyWithout(DamagedFiles.hint(output));
+        Disks.list(before, ".seg").stream().filter(name -> !files.has(name)).forEach(name -> Disks.copy(before, files, name));
+        side.newest(7).damageIn(files);
+        assertEquals(List.of(), unconfirmed(repairer.repair(files)));
+        repairer.assertRepaired(files, side.versions);
     }
 
     /** A segment that is marked as damaged, but intact, needs nothing from a backup. */

@@ -1,5 +1,6 @@
 package io.stave.engine.repair;
 
+import io.stave.engine.lock.Platform;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.Provenance;
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>If a hint names the lost records, only copies of those.
- *   <li>Otherwise every tombstone, and every put that is no newer than the lost data. Such a put is doubtful, unless
+ *   <li>Otherwise every tombstone or expired put, and every put that is no newer than the lost data. Such a put is doubtful, unless
  *       the files have every later sequence that could be its tombstone.
  * </ul>
  *
@@ -36,6 +37,7 @@ final class SpareSegments {
 
     private final StoreDirectory directory;
     private final RepairPlan plan;
+    private final long now = Platform.now().toEpochMilli();
 
     /** The sequences of the records that the store has, or gets from a spare. */
     private final SequenceSet present = new SequenceSet();
@@ -155,7 +157,7 @@ final class SpareSegments {
             long sequence = record.sequence();
             if (!isNeeded(record) || lacksBlob(name, record) || !present.add(sequence)) {
                 skipped.add(sequence);
-            } else if (record.isPut()
+            } else if (!hidesOnly(record)
                     && (wanted.contains(sequence)
                             ? match(record, provenance) != LostPuts.Match.SAME
                             : sequence < lastUnknown)) {
@@ -170,11 +172,16 @@ final class SpareSegments {
         if (wanted.contains(record.sequence())) {
             return record.isPut();
         }
-        return record.tombstone() ? unnamedLoss > 0 : record.sequence() <= unnamedLoss;
+        return hidesOnly(record) ? unnamedLoss > 0 : record.sequence() <= unnamedLoss;
+    }
+
+    private boolean hidesOnly(RecordCursor record) {
+        return record.tombstone() || (record.hasExpiry() && record.expiry() <= now);
     }
 
     private boolean lacksBlob(String file, RecordCursor record) throws IOException {
         return record.kind() == RecordKind.BLOB
+                && !hidesOnly(record)
                 && !directory.exists(BlobReference.decode(record.value(), file, record.offset())
                         .file());
     }
