@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import io.stave.engine.format.segment.RecordKind;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -102,6 +103,14 @@ final class LastingDamage {
             return "a value that was replaced or has no hint";
         }
         file = holders.get(0);
+        int offset = Disks.indexOf(disk, file, value.bytes);
+        if (file.endsWith(".seg")
+                && SegmentRecord.list(run.keys, disk, file).stream()
+                        .anyMatch(record -> record.kind() == RecordKind.DICTIONARY
+                                && record.offset() < offset
+                                && offset < record.offset() + record.length())) {
+            return "a value that is part of a dictionary";
+        }
         run.host.faults.damagedUntilFurtherNotice(file);
         run.hardware.linked(backup, file, null); // a link would share the damage
         if (file.endsWith(".blob") && dice.oneIn(2)) {
@@ -109,7 +118,7 @@ final class LastingDamage {
             Disks.delete(disk, file);
         } else {
             run.log("flip a byte in the value of key " + key + " in " + file);
-            disk.flip(file, Disks.indexOf(disk, file, value.bytes) + dice.below(value.bytes.length));
+            disk.flip(file, offset + dice.below(value.bytes.length));
         }
         return null;
     }
