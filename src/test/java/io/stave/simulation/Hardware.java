@@ -74,8 +74,9 @@ final class Hardware {
     void linked(SimulatedDirectory directory, String name, @Nullable SimulatedDirectory source) {
         if (source != null) {
             links.computeIfAbsent(directory, any -> new HashMap<>()).put(name, source);
-        } else if (links.containsKey(directory)) {
-            links.get(directory).remove(name);
+        } else {
+            links.getOrDefault(directory, new HashMap<>()).remove(name);
+            links.values().forEach(others -> others.remove(name, directory)); // they keep the old file
         }
     }
 
