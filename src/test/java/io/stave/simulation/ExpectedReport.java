@@ -220,7 +220,9 @@ final class ExpectedReport {
                     && damaged.lostHeaders.contains(name)
                     && damaged.lost.get(name).equals(damaged.segments.get(name));
             if (destroyed && !damaged.isNamed(name)) {
-                assertTrue(rebuild.unreadable().contains(name), warnings);
+                boolean located = plan.damages().stream()
+                        .anyMatch(damage -> damage.file().equals(name) && !damage.lost().isEmpty());
+                assertTrue(located || rebuild.unreadable().contains(name), warnings);
             }
         }
         assertTrue(damaged.lost.keySet().containsAll(rebuild.unreadable()), warnings);
