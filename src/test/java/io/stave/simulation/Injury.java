@@ -66,6 +66,11 @@ final class Injury {
         return cache;
     }
 
+    /** Whether a damaged table cannot be rebuilt, since this segment is damaged and has no hint. */
+    boolean blocksTable(String segment) {
+        return cache.endsWith(".table") && touches(segment) && !files.has(DamagedFiles.hint(segment));
+    }
+
     boolean touches(String name) {
         return originals.containsKey(name);
     }
