@@ -48,7 +48,7 @@ final class Generations {
     /** Whether the repository has a backup of the present store, or the one that it was restored from. */
     private boolean knowsStore;
 
-    private boolean salvagedWithoutHistory;
+    private boolean wasReplaced;
 
     Generations(Simulation run) {
         this.run = run;
@@ -237,7 +237,6 @@ final class Generations {
             if (mends) {
                 checkMended(state, injury);
             }
-            salvagedWithoutHistory |= plan.rebuild() != null;
             run.repairs.addExpired(restored, state);
             run.host.makeRoomFor(restored);
             run.backups.continueOn(restored, state, dice);
@@ -276,6 +275,7 @@ final class Generations {
 
     void storeReplaced() {
         knowsStore = false;
+        wasReplaced = true;
     }
 
     boolean isEmpty() {
@@ -292,7 +292,8 @@ final class Generations {
     void checkMended(Value[] repaired, Injury injury) {
         // A repair restarts the history, so only a hint can then show that an ancestor's record is the lost one.
         boolean unproven = injury.hasLostManifest() ? injury.hasLostSegment() : !knowsStore && injury.mayHaveLostDrop();
-        if (unproven && (salvagedWithoutHistory || run.hasReached(Milestone.FORKED))) {
+        boolean lostHistory = wasReplaced && run.hasReached(Milestone.MANIFEST_REBUILT);
+        if (unproven && (lostHistory || run.hasReached(Milestone.FORKED))) {
             run.ledger.skip(Check.MENDED, "no file that tells this fork from the others");
         } else if (injury.looksTorn()) {
             run.ledger.skip(Check.MENDED, "damage that passes for a torn write");
