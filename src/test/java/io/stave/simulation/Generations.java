@@ -291,8 +291,10 @@ final class Generations {
     /** While any backup holds a live record intact, a repair brings it back. */
     void checkMended(Value[] repaired, Injury injury) {
         // A repair restarts the history, so only a hint can then show that an ancestor's record is the lost one.
-        boolean unproven = injury.hasLostManifest() ? injury.hasLostSegment() : !knowsStore && injury.mayHaveLostDrop();
         boolean lostHistory = wasReplaced && run.hasReached(Milestone.MANIFEST_REBUILT);
+        boolean unproven = injury.hasLostManifest()
+                ? injury.hasLostSegment()
+                : (lostHistory || !knowsStore) && injury.mayHaveLostDrop();
         if (unproven && (lostHistory || run.hasReached(Milestone.FORKED))) {
             run.ledger.skip(Check.MENDED, "no file that tells this fork from the others");
         } else if (injury.looksTorn()) {

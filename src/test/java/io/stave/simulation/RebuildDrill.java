@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static io.stave.simulation.SideStore.SYNC;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -50,6 +51,7 @@ final class RebuildDrill {
                             drill::lostProcess,
                             drill::lostEnd,
                             drill::lostOwnSegments,
+drill::inheritedBlob,
                             drill::copyOfLostRecord,
                             drill::foreignSegment,
                             drill::lostHomeOfDrop,
@@ -113,6 +115,24 @@ final class RebuildDrill {
         side.put(5, 10);
         side.close();
         assertWarns(false, "does not exist", repairer.repair(without(end)));
+    }
+
+    /** A checkpoint lists the stores that wrote its segments. The blob of an earlier one does not make it foreign. */
+    private void inheritedBlob() {
+        side.put(0, BLOB_LENGTH);
+        side.put(1, 10);
+        SimulatedDirectory first = side.checkpoint();
+        side.close();
+        side.files = new SimulatedDirectory();
+        SimulatedRestore.run(run.host.access(first), run.host.access(side.files));
+        side.open();
+        side.put(1, 10);
+        side.store().merge();
+        SimulatedDirectory second = side.checkpoint();
+        side.close();
+        assertTrue(repairer.dryRun(second).isEmpty(), "an intact checkpoint needs a repair");
+        side.newest(1).damageIn(second);
+        assertNull(repairer.dryRun(second).rebuild());
     }
 
     /** A restored store has only the hint of what it has written itself. That hint is the only list of the keys. */

@@ -1,5 +1,6 @@
 package io.stave.engine.repair;
 
+import io.stave.engine.io.StoreId;
 import io.stave.CorruptionException;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
@@ -31,8 +32,11 @@ final class ManifestCheck {
      */
     static @Nullable String mismatch(StoreDirectory directory, Manifest manifest) throws IOException {
         SegmentDiscovery files = SegmentDiscovery.of(directory);
-        if (!files.writers().contains(manifest.storeId())
-                && !files.writers().stream().allMatch(manifest::knows)) {
+        // Its origins cover only the segments. A blob may be from an earlier ancestor.
+        List<StoreId> writers = files.segments().isEmpty()
+                ? files.writers()
+                : files.segments().values().stream().map(FoundSegment::storeId).toList();
+        if (!files.writers().contains(manifest.storeId()) && !writers.stream().allMatch(manifest::knows)) {
             return "it belongs to another store";
         }
         try {
