@@ -24,6 +24,10 @@ final class Hardware {
     /** For each directory, the source of each file that is a hard link. The disks themselves hold copies. */
     private final Map<SimulatedDirectory, Map<String, SimulatedDirectory>> links = new IdentityHashMap<>();
 
+    /** Stands for the source of a link whose name now has another file. */
+    private final SimulatedDirectory replaced = new SimulatedDirectory();
+
+
     private long trace;
     private @Nullable Thread measured;
     private long reads;
@@ -76,8 +80,13 @@ final class Hardware {
             links.computeIfAbsent(directory, any -> new HashMap<>()).put(name, source);
         } else {
             links.getOrDefault(directory, new HashMap<>()).remove(name);
-            links.values().forEach(others -> others.remove(name, directory)); // they keep the old file
+            links.values().forEach(others -> others.replace(name, directory, replaced));
         }
+    }
+
+    /** Whether a file began as a link, even if its source has been replaced since. */
+    boolean wasLinked(SimulatedDirectory directory, String name) {
+        return links.getOrDefault(directory, Map.of()).containsKey(name);
     }
 
     boolean isLink(SimulatedDirectory directory, String name, SimulatedDirectory source) {

@@ -197,7 +197,6 @@ final class Reports {
 
     /** A checkpoint has the hints and the keydir image that the store had before and after it. */
     void hasCaches(SimulatedDirectory checkpoint, List<String> before, boolean linked) {
-        SimulatedDirectory store = run.host.disk();
         List<String> after = Disks.list(run.host.copy(), "");
         boolean keepsImage =
                 before.stream().filter(name -> name.endsWith(".table")).allMatch(after::contains);
@@ -209,7 +208,7 @@ final class Reports {
                                         .isEmpty());
                 if (needed && after.contains(name) && !run.repairs.hasDamagedCache(name)) {
                     assertEquals(List.of(name), Disks.list(checkpoint, name));
-                    assertTrue(!linked || run.hardware.isLink(checkpoint, name, store), () -> name + " is a copy");
+                    assertTrue(!linked || run.hardware.wasLinked(checkpoint, name), () -> name + " is a copy");
                 }
             }
         });
