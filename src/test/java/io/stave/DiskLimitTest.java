@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.engine.support.Background;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -15,6 +16,8 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** On real files. The simulation checks the directory's size after every file operation. */
 class DiskLimitTest {
@@ -36,6 +39,12 @@ class DiskLimitTest {
         int keys;
         try (Stave store = Stave.open(directory, LIMITED)) {
             keys = fill(store);
+            // A seal that was still running may return some space.
+            Background.await(() -> store.stats().segments().stream()
+                            .filter(segment -> segment.state() == SegmentStats.State.ACTIVE && segment.liveBytes() > 0)
+                            .count()
+                    <= 1);
+            keys += fill(store);
             assertTrue(keys * VALUE.length > LIMIT * 3 / 4, keys + " keys");
             StoreFullException full = assertThrows(StoreFullException.class, () -> store.put(key(-1), new byte[9000]));
             assertTrue(full.getMessage().contains("Options.maxDiskBytes is " + LIMIT), full.getMessage());
@@ -65,6 +74,25 @@ class DiskLimitTest {
             assertTrue(fill(store) > 0);
         }
         assertBelow(LIMIT);
+    }
+
+    /** A merge of dead segments copies nothing, but needs room for a MANIFEST. */
+    @ParameterizedTest
+    @ValueSource(ints = {4, 5, 6})
+    void storeJustBelowANewLimitCanMerge(int blocksAboveItsFiles) throws IOException {
+        Options options = UNLIMITED.segmentLength(64 << 10).mergePolicy(MergePolicy.manual());
+        try (Stave store = Stave.open(directory, options)) {
+            for (int i = 0; i < LIMIT * 3 / 2 / VALUE.length; i++) {
+                store.put(key(0), VALUE);
+            }
+        }
+        long blocks = blocksAboveItsFiles;
+        for (Path file : list(directory)) {
+            blocks += (Files.size(file) + 4095) / 4096;
+        }
+        try (Stave store = Stave.open(directory, options.maxDiskBytes(blocks * 4096))) {
+            assertTrue(store.merge().bytesReclaimed() > LIMIT);
+        }
     }
 
     @Test

@@ -221,7 +221,8 @@ final class ExpectedReport {
                     && damaged.lost.get(name).equals(damaged.segments.get(name));
             if (destroyed && !damaged.isNamed(name)) {
                 boolean located = plan.damages().stream()
-                        .anyMatch(damage -> damage.file().equals(name) && !damage.lost().isEmpty());
+                        .anyMatch(damage ->
+                                damage.file().equals(name) && !damage.lost().isEmpty());
                 assertTrue(located || rebuild.unreadable().contains(name), warnings);
             }
         }

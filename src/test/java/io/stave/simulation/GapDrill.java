@@ -1,16 +1,13 @@
 package io.stave.simulation;
 
-import io.stave.WriteOptions;
-import java.time.Duration;
-import java.util.Arrays;
-import java.io.UncheckedIOException;
-import io.stave.StoreIOException;
 import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Compression;
 import io.stave.Stave;
+import io.stave.StoreIOException;
+import io.stave.WriteOptions;
 import io.stave.engine.backup.SimulatedRestore;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.repair.Copy;
@@ -18,6 +15,9 @@ import io.stave.engine.repair.Damage;
 import io.stave.engine.repair.KeyRecord;
 import io.stave.engine.repair.RepairPlan;
 import io.stave.simulation.DamagedFiles.Stored;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -61,9 +61,9 @@ final class GapDrill {
                             drill::mergedAway,
                             drill::forkWithTheSameKeys,
                             drill::forkOfTheSource,
-drill::expiredInSpare,
-drill::cutOutput,
-drill::interruptedRebuild,
+                            drill::expiredInSpare,
+                            drill::cutOutput,
+                            drill::interruptedRebuild,
                             drill::passingDamage));
         }
     }
@@ -284,7 +284,8 @@ drill::interruptedRebuild,
         SimulatedDirectory backup = side.checkpoint();
         side.store().merge();
         side.close();
-        SimulatedDirectory damaged = side.copyWithout("MANIFEST", "MERGED", DamagedFiles.hint(side.newest(7).file()));
+        SimulatedDirectory damaged = side.copyWithout(
+                "MANIFEST", "MERGED", DamagedFiles.hint(side.newest(7).file()));
         side.newest(7).damageIn(damaged);
         for (int calls = dice.upTo(3); ; calls += 3) {
             SimulatedDirectory files = Disks.copy(damaged);
@@ -313,11 +314,13 @@ drill::interruptedRebuild,
         side.close();
         Stored first = side.newest(20);
         int[] lost = IntStream.range(0, KEYS)
-                .filter(key -> side.newest(key).file().equals(first.file()) && side.newest(key).end() >= first.end())
+                .filter(key -> side.newest(key).file().equals(first.file())
+                        && side.newest(key).end() >= first.end())
                 .toArray();
         SimulatedDirectory files = side.copyWithout("MANIFEST", "MERGED", DamagedFiles.hint(first.file()));
         files.damage(
-                first.file(), Arrays.copyOf(Disks.read(files, first.file()), first.record().offset() + dice.of(0, 2)));
+                first.file(),
+                Arrays.copyOf(Disks.read(files, first.file()), first.record().offset() + dice.of(0, 2)));
         assertTrue(repairer.repair(files).hasLosses(), "a silent loss");
         repairer.assertRepaired(files, side.without(lost));
     }
@@ -333,7 +336,9 @@ drill::interruptedRebuild,
         side.close();
         String output = side.newest(7).file();
         SimulatedDirectory files = side.copyWithout(DamagedFiles.hint(output));
-        Disks.list(before, ".seg").stream().filter(name -> !files.has(name)).forEach(name -> Disks.copy(before, files, name));
+        Disks.list(before, ".seg").stream()
+                .filter(name -> !files.has(name))
+                .forEach(name -> Disks.copy(before, files, name));
         side.newest(7).damageIn(files);
         assertEquals(List.of(), unconfirmed(repairer.repair(files)));
         repairer.assertRepaired(files, side.versions);

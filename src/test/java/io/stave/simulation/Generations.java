@@ -227,7 +227,10 @@ final class Generations {
             SimulatedDirectory damaged = download(id);
             Injury injury = new Injury(run, damaged, dice);
             RepairPlan plan = SalvagedRestore.run(
-                    new Generation(id, run.host.access(damaged), open(newProcess()).read(id).server()),
+                    new Generation(
+                            id,
+                            run.host.access(damaged),
+                            open(newProcess()).read(id).server()),
                     mends ? withIntactTwin(id) : List.of(),
                     run.host.access(restored),
                     (done, total) -> {});

@@ -27,7 +27,6 @@ final class Hardware {
     /** Stands for the source of a link whose name now has another file. */
     private final SimulatedDirectory replaced = new SimulatedDirectory();
 
-
     private long trace;
     private @Nullable Thread measured;
     private long reads;

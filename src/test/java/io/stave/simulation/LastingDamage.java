@@ -1,6 +1,5 @@
 package io.stave.simulation;
 
-import io.stave.engine.format.segment.RecordKind;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -11,6 +10,7 @@ import io.stave.SegmentStats;
 import io.stave.Stats;
 import io.stave.StaveException;
 import io.stave.engine.StoreInternals;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import java.time.Duration;

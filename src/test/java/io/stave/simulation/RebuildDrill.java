@@ -1,9 +1,9 @@
 package io.stave.simulation;
 
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static io.stave.simulation.SideStore.SYNC;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Compression;
@@ -51,7 +51,7 @@ final class RebuildDrill {
                             drill::lostProcess,
                             drill::lostEnd,
                             drill::lostOwnSegments,
-drill::inheritedBlob,
+                            drill::inheritedBlob,
                             drill::copyOfLostRecord,
                             drill::foreignSegment,
                             drill::lostHomeOfDrop,

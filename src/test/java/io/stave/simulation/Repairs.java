@@ -334,7 +334,10 @@ final class Repairs {
             }
         } catch (CorruptionException e) {
             assertTrue(
-                    injury.blocksTable(e.file()) || injury.held(key) || injury.follows(key) || run.host.faults.lapsedBlob(e) != null,
+                    injury.blocksTable(e.file())
+                            || injury.held(key)
+                            || injury.follows(key)
+                            || run.host.faults.lapsedBlob(e) != null,
                     () -> "key " + key + " is intact: " + e);
         }
     }

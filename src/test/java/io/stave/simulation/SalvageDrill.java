@@ -1,9 +1,9 @@
 package io.stave.simulation;
 
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -22,7 +22,6 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /** A salvage makes a store of what is intact in a backup, reports the rest first, and refuses what is no backup. */
 final class SalvageDrill implements SalvagedRestore.Progress {

@@ -239,7 +239,7 @@ public final class DiskSpace {
                 .sorted(Comparator.comparingLong(MergeSpace::maxBytesToCopy))
                 .toList();
         for (Segment input : cheapestFirst) {
-            if (free > 0 && MergeSpace.maxBytesToCopy(input) <= forCopies(free)) {
+            if (free >= mergeOverhead() && MergeSpace.maxBytesToCopy(input) <= forCopies(free)) {
                 free += input.deadBytes() + input.tombstoneBytes();
             }
         }

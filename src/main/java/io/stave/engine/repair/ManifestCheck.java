@@ -1,6 +1,5 @@
 package io.stave.engine.repair;
 
-import io.stave.engine.io.StoreId;
 import io.stave.CorruptionException;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
@@ -11,6 +10,7 @@ import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.format.segment.SegmentScanner;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.io.StoreId;
 import io.stave.engine.recovery.OrphanFiles;
 import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;

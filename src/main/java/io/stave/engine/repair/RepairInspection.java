@@ -264,7 +264,8 @@ final class RepairInspection {
                 && segment.isSealed()
                 && copies.firstIntact()
                 && !copies.secondIntact()
-                && lost.stream().noneMatch(range -> range.from() <= copies.recordsTo() && copies.recordsTo() < range.to());
+                && lost.stream()
+                        .noneMatch(range -> range.from() <= copies.recordsTo() && copies.recordsTo() < range.to());
     }
 
     /** At least the second copy is missing. */

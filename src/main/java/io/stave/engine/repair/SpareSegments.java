@@ -1,6 +1,5 @@
 package io.stave.engine.repair;
 
-import io.stave.engine.lock.Platform;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.Provenance;
@@ -8,6 +7,7 @@ import io.stave.engine.format.manifest.RetentionState;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.lock.Platform;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>If a hint names the lost records, only copies of those.
- *   <li>Otherwise every tombstone or expired put, and every put that is no newer than the lost data. Such a put is doubtful, unless
- *       the files have every later sequence that could be its tombstone.
+ *   <li>Otherwise every tombstone or expired put, and every put that is no newer than the lost data. Such a put is
+ *       doubtful, unless the files have every later sequence that could be its tombstone.
  * </ul>
  *
  * <p>A copy of the store that has diverged uses the same sequences for other records, so its segments supply nothing

@@ -63,8 +63,8 @@ public final class StoreFiles {
     private static final String TEMPORARY_SUFFIX = ".tmp";
 
     /** The temporary files that only a crash leaves behind. */
-    private static final Pattern LEFTOVER =
-            Pattern.compile("([0-9a-f]{16}\\.(seg|hint|blob)|keydir-[0-9a-f]{2}\\.table|(memory|rebuild)-.*|SCRUB)\\.tmp");
+    private static final Pattern LEFTOVER = Pattern.compile(
+            "([0-9a-f]{16}\\.(seg|hint|blob)|keydir-[0-9a-f]{2}\\.table|(memory|rebuild)-.*|SCRUB)\\.tmp");
 
     private static final Pattern FOREIGN_MANIFEST = Pattern.compile("MANIFEST-[0-9]+");
 

@@ -1,6 +1,5 @@
 package io.stave.engine.format.manifest;
 
-import java.util.stream.Stream;
 import io.stave.engine.format.segment.Drop;
 import io.stave.engine.format.segment.DropChanges;
 import io.stave.engine.io.StoreId;
@@ -10,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**

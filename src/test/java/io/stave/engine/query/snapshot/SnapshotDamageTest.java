@@ -1,7 +1,5 @@
 package io.stave.engine.query.snapshot;
 
-import io.stave.engine.support.Background;
-import io.stave.SegmentStats;
 import static io.stave.engine.support.TestSettings.INLINE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -13,6 +11,7 @@ import io.stave.Durability;
 import io.stave.Entry;
 import io.stave.MergePolicy;
 import io.stave.Options;
+import io.stave.SegmentStats;
 import io.stave.Snapshot;
 import io.stave.Snapshot.Cursor;
 import io.stave.Snapshot.Position;
@@ -21,6 +20,7 @@ import io.stave.Stave;
 import io.stave.StoreIOException;
 import io.stave.engine.Engine;
 import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.QuietLog;
