@@ -2,6 +2,7 @@ package io.stave.simulation;
 
 import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Compression;
@@ -298,7 +299,11 @@ final class GapDrill {
                 assertTrue(process.isDead(), e::toString);
             }
             SimulatedDirectory left = files.afterCrash(Disks.anyCrash(files, dice));
+            List<String> markers = Disks.list(left, ".tmp");
             repairer.repair(left);
+            for (String segment : Disks.list(left, ".seg")) { // a second crash could leave the first marker behind
+                assertFalse(markers.toString().contains("rebuild-" + segment.replace(".seg", "")), segment);
+            }
             try (Stave store = side.open(left)) {
                 assertEquals(0, side.read(store, 5), "a deleted key is back");
             }

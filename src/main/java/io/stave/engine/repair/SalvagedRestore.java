@@ -74,8 +74,7 @@ public final class SalvagedRestore {
                             ? RebuildInspection.plan(files, "the backup has none that is intact", source.files())
                             : RepairInspection.plan(files, manifest),
                     besides(source, others, manifest == null));
-            // A rebuild keeps the source's id. A later repair would then trust the backups that followed this one
-            // (I21).
+            // With the id of its source, a later repair would trust the backups that followed this one (I21).
             RepairPlan plan = manifest == null ? found.with(found.manifest().withNewStoreId()) : found;
             progress.planned(plan);
             Repair.execute(directory, plan);

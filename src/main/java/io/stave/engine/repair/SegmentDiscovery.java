@@ -147,6 +147,7 @@ final class SegmentDiscovery {
         Set<Long> withoutHeader = new TreeSet<>();
         List<String> names = directory.list();
         List<RebuildMarker> unfinished = RebuildMarker.among(names);
+        unfinished.forEach(marker -> lastId = Math.max(lastId, marker.lastId())); // so that it covers no new segment
         for (String name : names) {
             Matcher file = FILE.matcher(name);
             long id = file.matches() ? Long.parseLong(file.group(1), 16) : 0;
