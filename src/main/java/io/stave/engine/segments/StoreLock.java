@@ -25,6 +25,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.time.DateTimeException;
 import java.time.Instant;
+import java.time.format.DateTimeFormatterBuilder;
+import java.util.Locale;
 import java.util.Properties;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -120,7 +122,12 @@ public final class StoreLock implements Closeable {
         long pid = ProcessHandle.current().pid();
         String started = ProcessStart.of(pid);
         String identity = directory.identity();
-        return "pid=" + pid + "\nhost=" + HostName.get() + "\nsince=" + Platform.now() + "\n"
+        // Always nine digits, or the free space in a test of a full disk would depend on the time.
+        String since = new DateTimeFormatterBuilder()
+                .appendInstant(9)
+                .toFormatter(Locale.ROOT)
+                .format(Platform.now());
+        return "pid=" + pid + "\nhost=" + HostName.get() + "\nsince=" + since + "\n"
                 + (started == null || identity == null ? "" : "started=" + started + "\ndirectory=" + identity + "\n");
     }
 
