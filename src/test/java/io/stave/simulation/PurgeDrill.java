@@ -15,8 +15,11 @@ import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.io.Fault;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -48,6 +51,7 @@ final class PurgeDrill {
                     run.inTurn(
                             dice,
                             drill::fullDisk,
+                            drill::garbageInHome,
                             drill::tooMany,
                             drill::truncate,
                             drill::nest,
@@ -106,6 +110,43 @@ final class PurgeDrill {
         assertThrows(
                 ChangesLostException.class,
                 () -> side.store().changes(new byte[0]).after(start).next(Duration.ZERO));
+    }
+
+    /** Deletes use up their space while all garbage is in the home of a drop, which has to write before it ends. */
+    private void garbageInHome() {
+        SmallVolume volume = new SmallVolume(run, side, SmallVolume.BYTES / 2);
+        boolean automatic = run.either(dice);
+        side.options = side.options
+                .segmentLength(run.either(dice) ? 16 << 10 : 64 << 10)
+                .keepChanges(Duration.ofDays(dice.of(0, 1)))
+                .mergePolicy(automatic ? MergePolicy.automatic() : MergePolicy.manual());
+        side.settings = side.settings.withDropStepKeys(1 << 20); // so that the purge waits for the snapshot
+        Stave store = side.open();
+        side.put(0, 20);
+        side.drop(0, 1); // the first drop of a store starts a new segment
+        run.idle(Duration.ofSeconds(10));
+        int dropped = dice.of(2, 30);
+        side.putBatch(0, dropped, 20);
+        Deque<byte[]> longKeys = new ArrayDeque<>();
+        IntStream.range(0, 50).forEach(i -> longKeys.add(("~".repeat(250) + i).getBytes(StandardCharsets.UTF_8)));
+        longKeys.forEach(key -> store.put(key, new byte[0]));
+        try (Snapshot unused = store.snapshot()) {
+            side.drop(0, dropped);
+            side.seal();
+            volume.fill();
+            while (SmallVolume.refusal(() -> store.delete(longKeys.getFirst())) == null) {
+                longKeys.removeFirst();
+            }
+        }
+        if (!automatic) {
+            SmallVolume.refusal(store::merge); // the longer segments have no room for their copies
+        } else if (dice.oneIn(2)) {
+            run.idle(Duration.ofSeconds(5));
+            assertEquals(0, stats().unfinishedDrops());
+        }
+        store.delete(longKeys.getFirst());
+        run.idle(Duration.ofSeconds(5));
+        assertEquals(0, stats().unfinishedDrops());
     }
 
     /** Neither a snapshot nor a fast writer lets more than the limit pile up, except for one batch. */

@@ -65,7 +65,7 @@ final class Pass {
         this.snapshots = context.queries.snapshots();
         this.policy = new WaitPolicy(context.store, snapshots, mode);
         this.stepKeys = context.store.settings.dropStepKeys();
-        this.tombstones = new Tombstones(reads, context.queue, stepKeys / 2, context.writtenBytes);
+        this.tombstones = new Tombstones(reads, context.queue, stepKeys / 2, context.writtenBytes, policy.mayBorrow());
     }
 
     /** Works on the purges that have a drop up to this sequence. Returns whether any got further. */

@@ -22,6 +22,7 @@ final class Tombstones {
     private final WriteQueue queue;
     private final int enough;
     private final AtomicLong writtenBytes;
+    private final boolean mayBorrow;
 
     /** Drops may overlap, and a key needs only one. */
     private final Map<ByteBuffer, KeyBytes> keys = new LinkedHashMap<>();
@@ -31,8 +32,11 @@ final class Tombstones {
 
     /**
      * A request is written as soon as it has {@code enough} records. Their lengths are added to {@code writtenBytes}.
+     *
+     * @param mayBorrow whether requests may use the disk space that is reserved for merges
      */
-    Tombstones(ReadPath reads, WriteQueue queue, int enough, AtomicLong writtenBytes) {
+    Tombstones(ReadPath reads, WriteQueue queue, int enough, AtomicLong writtenBytes, boolean mayBorrow) {
+        this.mayBorrow = mayBorrow;
         this.writtenBytes = writtenBytes;
         this.enough = enough;
         this.reads = reads;
@@ -57,7 +61,7 @@ final class Tombstones {
         Location at = new Location();
         while (!absent.isEmpty()) {
             WriteRequest request = WriteRequest.purge(absent, reads);
-            long unused = queue.write(request);
+            submit(request);
             if (request.applied()) {
                 absent.forEach(key -> writtenBytes.addAndGet(RecordFormat.length(key.length(), 0, false)));
                 break;
@@ -76,7 +80,12 @@ final class Tombstones {
 
     /** Writes the ends of drops whose tombstones are all published. */
     void end(List<Drop> finished) {
-        long unused = queue.write(WriteRequest.end(finished));
+        submit(WriteRequest.end(finished));
         writtenBytes.addAndGet((long) finished.size() * RecordFormat.length(0, Long.BYTES, false));
+    }
+
+    private void submit(WriteRequest request) {
+        request.mayBorrow(mayBorrow);
+        long unused = queue.write(request);
     }
 }

@@ -34,7 +34,7 @@ final class WaitPolicy {
         ADMISSION,
         /** An explicit merge follows, so the purges leave to it what it can remove. */
         BEFORE_MERGE,
-        /** That merge has run, so the purges wait for no other. */
+        /** Merges have done what they can, so the purges wait for no other. None runs meanwhile. */
         AFTER_MERGE
     }
 
@@ -50,6 +50,14 @@ final class WaitPolicy {
         this.reads = store.reads;
         this.snapshots = snapshots;
         this.mode = mode;
+    }
+
+    /**
+     * Whether the purges may use the disk space that is reserved for merges. Deletes may have used up their own while
+     * all garbage is in the homes of drops (I8). A merge of a hard-linked home would not return the space.
+     */
+    boolean mayBorrow() {
+        return mode == Mode.AFTER_MERGE && !store.space.linksHoldSpace();
     }
 
     /** Whether a purge has to wait before its next step. Resumes one that no longer has to. */

@@ -317,6 +317,9 @@ public final class BackgroundMerge {
             plan.segmentIds().forEach(id -> exclude(id, "a recent merge of it gained nothing"));
             plan = choose(room);
         }
+        if (plan.isEmpty() && room.pressure() == Level.EXHAUSTED && merger.freeHomes()) {
+            return 0;
+        }
         unreadable = plan.excluded().stream()
                 .filter(exclusion -> exclusion.reason().equals(UNREADABLE))
                 .map(MergePlan.Exclusion::fileName)

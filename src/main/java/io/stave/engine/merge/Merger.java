@@ -122,7 +122,13 @@ public final class Merger {
                     boolean hadDrops = !store.reads.drops().isEmpty(); // they may end during the merge
                     List<Segment> damaged = store.damage.segments();
                     drops.release();
-                    merge(chosen, merged);
+                    try {
+                        merge(chosen, merged);
+                    } catch (NoSpaceException e) {
+                        if (chosen != null || !hadDrops) { // otherwise the garbage in their homes may make room
+                            throw e;
+                        }
+                    }
                     if (chosen == null && (drops.finish() || hadDrops)) {
                         merge(null, merged); // their homes and tombstones
                     }
@@ -141,21 +147,32 @@ public final class Merger {
         MergeCounters unused = reported(true, merged -> {
             sealIfActive(damaged.get()); // so that the next steps read its hint, not its records
             sweeper.sweepAll();
-            advanceDrops(damaged.get());
+            Set<Long> homes = store.reads.drops().homes();
+            advanceDrops(damaged.get().stream().anyMatch(segment -> homes.contains(segment.id())));
             mend(damaged.get(), merged);
         });
     }
 
+    /** Tries to finish the drops, so that their homes can be merged. Returns whether that has freed a home. */
+    boolean freeHomes() {
+        Set<Long> homes = store.reads.drops().homes();
+        if (homes.isEmpty() || space.linksHoldSpace()) {
+            return false;
+        }
+        controller.expectProgress(false); // or the tombstones would wait for a merge
+        exclusively(merged -> advanceDrops(true), new MergeCounters());
+        return !store.reads.drops().homes().containsAll(homes);
+    }
+
     /** A merge copies a dropped record until it is released, and leaves the home of a drop alone. */
-    private void advanceDrops(List<Segment> damaged) {
+    private void advanceDrops(boolean finish) {
         try {
             drops.release();
-            Set<Long> homes = store.reads.drops().homes();
-            if (damaged.stream().anyMatch(segment -> homes.contains(segment.id()))) {
+            if (finish) {
                 drops.finish();
             }
         } catch (CorruptionException | StoreFullException e) {
-            store.logger.debug("could not finish the drops before merging a damaged segment", e);
+            store.logger.debug("could not finish the drops before a merge", e);
         }
     }
 

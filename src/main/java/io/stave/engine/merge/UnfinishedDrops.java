@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 
-/** What an explicit merge needs from the drops. All methods leave the keys that a snapshot sees. */
+/** What a merge needs from the drops. All methods leave the keys that a snapshot sees. */
 public interface UnfinishedDrops {
 
     /**
@@ -24,7 +24,7 @@ public interface UnfinishedDrops {
     /** Turns the records that they hide into garbage. */
     void release();
 
-    /** Ends them. Returns whether there were any, since that leaves more to merge. */
+    /** Ends them, while no merge runs. Returns whether there were any, since that leaves more to merge. */
     boolean finish();
 
     /** The total length of the records that were written to finish drops since the open. */

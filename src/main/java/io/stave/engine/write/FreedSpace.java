@@ -58,18 +58,32 @@ final class FreedSpace {
      */
     long loan() {
         Set<Long> homes = store.reads.drops().homes();
-        long length = store.sizing.now();
         long loan = 0;
         for (Map.Entry<Segment, Long> entry : bySegment.entrySet()) {
-            Segment segment = entry.getKey();
-            if (!segment.damaged() && !homes.contains(segment.id())) {
-                // The puts may go to an unsealed segment again.
-                long max =
-                        segment.state() == Segment.State.SEALED ? length : length - MergeSpace.maxBytesToCopy(segment);
-                loan = Math.max(loan, Math.min(max, entry.getValue()));
+            if (!homes.contains(entry.getKey().id())) {
+                loan = Math.max(loan, backedBy(store, entry.getKey(), entry.getValue()));
             }
         }
         return loan;
+    }
+
+    /** The same for the records that finish drops. A merge of their homes returns it. */
+    static long loanForDrops(Storage store) {
+        Set<Long> homes = store.reads.drops().homes();
+        long loan = 0;
+        for (Segment segment : store.segments.list()) {
+            if (homes.contains(segment.id())) {
+                loan = Math.max(loan, backedBy(store, segment, segment.deadBytes()));
+            }
+        }
+        return loan;
+    }
+
+    private static long backedBy(Storage store, Segment segment, long garbage) {
+        long length = store.sizing.now();
+        // The new records may go to an unsealed segment again.
+        long max = segment.state() == Segment.State.SEALED ? length : length - MergeSpace.maxBytesToCopy(segment);
+        return segment.damaged() ? 0 : Math.min(max, garbage);
     }
 
     /** {@code refersToBlob}: whether the new record does, since it may refer to the old record's blob again. */

@@ -85,8 +85,8 @@ final class SpaceAdmission {
         } else {
             long ahead = joined - check.endedBefore;
             check.urgent = request.content.onlyDeletes();
-            long spendable = check.urgent ? room.forDeletes() : room.forPuts();
-            check.loan = 0;
+            check.loan = request.mayBorrow && request.content.isPurge ? FreedSpace.loanForDrops(store) : 0;
+            long spendable = check.urgent ? room.forDeletes() + check.loan : room.forPuts();
             if (!check.urgent
                     && check.needed > spendable - ahead
                     && (request.content.count <= MAX_LOOKUPS
