@@ -23,6 +23,7 @@ import io.stave.engine.segments.Drops;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.MergedFile;
 import io.stave.engine.segments.Quarantine;
+import io.stave.engine.segments.RebuildMarker;
 import io.stave.engine.segments.SegmentWriter;
 import io.stave.engine.segments.StoreFiles;
 import io.stave.engine.segments.StoreLock;

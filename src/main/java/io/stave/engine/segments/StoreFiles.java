@@ -51,7 +51,7 @@ public final class StoreFiles {
         /** No store reads it. */
         UNUSED(OLD_KEYDIR, QUARANTINE),
         /** Also the name of any other kind with this suffix. */
-        TEMPORARY("(memory|deleted)-.*\\.tmp", "rebuild(-[0-9a-f]{16}){2}\\.tmp");
+        TEMPORARY("(memory|deleted)-.*\\.tmp", RebuildMarker.NAMES);
 
         private final Pattern names;
 
@@ -63,9 +63,8 @@ public final class StoreFiles {
     private static final String TEMPORARY_SUFFIX = ".tmp";
 
     /** The temporary files that only a crash leaves behind. */
-    private static final Pattern LEFTOVER =
-            Pattern.compile("([0-9a-f]{16}\\.(seg|hint|blob)|keydir-[0-9a-f]{2}\\.table|memory-.*|SCRUB"
-                    + "|rebuild(-[0-9a-f]{16}){2})\\.tmp");
+    private static final Pattern LEFTOVER = Pattern.compile(
+            "([0-9a-f]{16}\\.(seg|hint|blob)|keydir-[0-9a-f]{2}\\.table|memory-.*|SCRUB)\\.tmp|" + RebuildMarker.NAMES);
 
     private static final Pattern FOREIGN_MANIFEST = Pattern.compile("MANIFEST-[0-9]+");
 

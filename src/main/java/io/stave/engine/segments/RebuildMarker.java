@@ -1,4 +1,4 @@
-package io.stave.engine.repair;
+package io.stave.engine.segments;
 
 import io.stave.engine.io.StoreDirectory;
 import java.io.IOException;
@@ -12,12 +12,14 @@ import java.util.regex.Pattern;
  * An empty file whose name has the ids of the segments that a rebuild is writing. No MANIFEST excludes these segments
  * after a crash, and some of them alone may have a put without its tombstone (I6). So the next rebuild ignores them.
  */
-record RebuildMarker(long firstId, long lastId) {
+public record RebuildMarker(long firstId, long lastId) {
 
-    private static final Pattern NAME = Pattern.compile("rebuild-([0-7][0-9a-f]{15})-([0-7][0-9a-f]{15})\\.tmp");
+    static final String NAMES = "rebuild-([0-7][0-9a-f]{15})-([0-7][0-9a-f]{15})\\.tmp";
+
+    private static final Pattern NAME = Pattern.compile(NAMES);
 
     /** Returns those among a directory's files. */
-    static List<RebuildMarker> among(List<String> names) {
+    public static List<RebuildMarker> among(List<String> names) {
         List<RebuildMarker> markers = new ArrayList<>();
         for (String name : names) {
             Matcher ids = NAME.matcher(name);
@@ -28,24 +30,22 @@ record RebuildMarker(long firstId, long lastId) {
         return markers;
     }
 
-    String name() {
+    public String name() {
         return String.format(Locale.ROOT, "rebuild-%016x-%016x.tmp", firstId, lastId);
     }
 
-    boolean covers(long id) {
+    public boolean covers(long id) {
         return firstId <= id && id <= lastId;
     }
 
     /** Must precede the first of the segments. */
-    void create(StoreDirectory directory) throws IOException {
-        if (!directory.exists(name())) {
-            directory.create(name()).close();
-        }
+    public void create(StoreDirectory directory) throws IOException {
+        directory.create(name()).close();
         directory.forceNames();
     }
 
     /** Must follow the fsyncs of all segments and their names, and precede the first file that lists them. */
-    void delete(StoreDirectory directory) throws IOException {
+    public void delete(StoreDirectory directory) throws IOException {
         directory.delete(name());
         directory.forceNames();
     }
