@@ -71,11 +71,11 @@ public final class Maintenance {
                 drops);
         this.backgroundMerge = new BackgroundMerge(
                 storage, merger, inputs, writes.controller, () -> Math.min(sweep(), compression.recheckNanos()));
-        this.damage = new DamageMonitor(storage, merger, backgroundMerge);
+        this.hintCheck = new HintCheck(storage, writes.sealer);
+        this.damage = new DamageMonitor(storage, merger, backgroundMerge, hintCheck);
         this.scrubber = new Scrubber(storage);
         this.checkpoints = new Checkpoints(storage, writes.queue, writes.log, writes.sealer, imageSaver, damage);
         this.catchUp = new CatchUp(storage, backgroundMerge, writes.sealer, imageSaver, drops);
-        this.hintCheck = new HintCheck(storage, writes.sealer);
     }
 
     /** Removes expired keys, and returns the delay until the next sweep in nanoseconds. */

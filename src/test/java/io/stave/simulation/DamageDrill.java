@@ -90,11 +90,17 @@ final class DamageDrill implements StoreListener {
             });
             side.files.flip(victim.file(), offset);
         }
-        side.reopen();
+        side.close();
+        List<String> hints = Disks.list(side.files, ".hint");
+        if (run.either(dice)) { // the open cannot rebuild those of segments that are still marked
+            hints.forEach(hint -> Disks.delete(side.files, hint));
+        }
+        side.open();
         run.idle(Duration.ofSeconds(3));
-        run.ledger.make(
-                Check.DAMAGE_REPORTED,
-                () -> assertEquals(List.of(), side.store().health().problems()));
+        run.ledger.make(Check.DAMAGE_REPORTED, () -> {
+            assertEquals(List.of(), side.store().health().problems());
+            assertEquals(hints, Disks.list(side.files, ".hint"));
+        });
         side.check();
     }
 

@@ -12,6 +12,7 @@ import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.Location;
+import io.stave.engine.log.HintCheck;
 import io.stave.engine.merge.BackgroundMerge;
 import io.stave.engine.merge.Merger;
 import io.stave.engine.segments.KnownDamage;
@@ -66,6 +67,7 @@ public final class DamageMonitor {
     private final KnownDamage damage;
     private final Merger merger;
     private final BackgroundMerge merges;
+    private final HintCheck hints;
     private final Worker worker;
     private final Queue<String> suspects = new ConcurrentLinkedQueue<>();
     private final AtomicLong passes = new AtomicLong();
@@ -77,7 +79,8 @@ public final class DamageMonitor {
     private long backoff = POLL_NANOS;
     private long nextMend;
 
-    public DamageMonitor(Storage store, Merger merger, BackgroundMerge merges) {
+    public DamageMonitor(Storage store, Merger merger, BackgroundMerge merges, HintCheck hints) {
+        this.hints = hints;
         this.store = store;
         this.damage = store.damage;
         this.merger = merger;
@@ -133,7 +136,7 @@ public final class DamageMonitor {
             String suspect = suspects.poll();
             if (suspect != null) {
                 if (verify(suspect) == Verdict.INTACT) {
-                    merges.start(); // they have passed over it so far
+                    resumeWorkOn(store.segments.named(suspect));
                 }
                 return 0;
             }
@@ -147,6 +150,14 @@ public final class DamageMonitor {
             return POLL_NANOS;
         } finally {
             passes.incrementAndGet();
+        }
+    }
+
+    /** Merges and the rebuilding of hints have passed over a segment while it was marked. Null for a blob. */
+    private void resumeWorkOn(@Nullable Segment intact) {
+        if (intact != null) {
+            hints.add(intact.listed());
+            merges.start();
         }
     }
 
