@@ -464,11 +464,7 @@ final class Repairs {
                     ? "a damaged record"
                     : cut && injury.follows(key)
                             ? "a damaged end of the log"
-                            : entry == null
-                                            && revived.contains(state[key])
-                                            && plans.stream().anyMatch(Repairs::hasSupplier)
-                                    ? "a value that an earlier repair has brought back"
-                                    : whyInDoubt(key, injury.held(key), entry, plans);
+                            : whyInDoubt(key, injury.held(key), entry, plans);
             run.ledger.failed(
                     Check.REPAIR,
                     fault,
@@ -482,13 +478,17 @@ final class Repairs {
             }
         }
         // A key whose tombstone or drop is lost too seems to have had a value.
-        long deleted = (dropsLost || cut
-                        ? named.stream()
-                        : plans.get(0).losses().blobs().stream().map(put -> run.keys.indexOf(put.key())))
+        Stream<Integer> withoutProof = Stream.concat(plans.get(0).losses().blobs().stream(), undecided(plans.get(0)))
+                .map(put -> run.keys.indexOf(put.key()));
+        long deleted = (dropsLost || cut ? named.stream() : withoutProof)
                 .filter(key -> run.history.current()[key] == null)
                 .count();
         assertTrue(plans.get(0).losses().keys() <= changed + deleted, "intact keys are reported as lost");
         return state;
+    }
+
+    private static Stream<KeyRecord> undecided(RepairPlan plan) {
+        return plan.rebuild() == null ? Stream.empty() : plan.rebuild().undecided().stream();
     }
 
     private static boolean hasSupplier(RepairPlan plan) {
@@ -505,17 +505,18 @@ final class Repairs {
     /** Without the list of segments, a repair cannot always tell the leftovers of a merge from the store. */
     private @Nullable String whyInDoubt(int key, boolean wasHeld, @Nullable Entry entry, List<RepairPlan> plans) {
         for (RepairPlan plan : plans) {
-            Stream<KeyRecord> doubtful = entry != null
-                    ? plan.unconfirmed().stream()
-                    : plan.rebuild() == null ? Stream.empty() : plan.rebuild().undecided().stream();
+            if (entry == null && revived.contains(run.history.current()[key]) && hasSupplier(plan)) {
+                return "a value that an earlier repair has brought back";
+            }
+            Stream<KeyRecord> doubtful = entry != null ? plan.unconfirmed().stream() : undecided(plan);
             boolean warned =
                     plan.rebuild() != null && !plan.rebuild().unreadable().isEmpty();
-            boolean revived = entry != null
+            boolean mayBeMerged = entry != null
                     && plan.rebuild() != null
                     && lostCaches
                     && plan.rebuild().warnings().stream().anyMatch(text -> text.startsWith(Rebuild.MAY_BE_MERGED));
             if ((warned && (entry != null || wasHeld))
-                    || revived
+                    || mayBeMerged
                     || doubtful.anyMatch(record -> run.keys.indexOf(record.key()) == key)) {
                 return "a lost list of segments";
             }
@@ -527,9 +528,10 @@ final class Repairs {
         Stream<byte[]> lost = plan.damages().stream()
                 .flatMap(damage -> damage.records() == null ? Stream.empty() : damage.records().stream())
                 .map(Damage.LostRecord::key);
-        List<KeyRecord> undecided =
-                plan.rebuild() == null ? List.of() : plan.rebuild().undecided();
-        Stream<byte[]> doubtful = Stream.of(plan.unconfirmed(), plan.losses().blobs(), undecided)
+        Stream<byte[]> doubtful = Stream.of(
+                        plan.unconfirmed(),
+                        plan.losses().blobs(),
+                        undecided(plan).toList())
                 .flatMap(List::stream)
                 .map(KeyRecord::key);
         return Stream.concat(lost, doubtful).map(run.keys::indexOf);
