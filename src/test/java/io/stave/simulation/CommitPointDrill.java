@@ -3,15 +3,18 @@ package io.stave.simulation;
 import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static io.stave.simulation.SideStore.SYNC;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.CheckpointOptions;
 import io.stave.Snapshot;
 import io.stave.Stave;
+import io.stave.StaveException;
 import io.stave.engine.Engine;
 import io.stave.engine.backup.SimulatedRestore;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.repair.Damage;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -25,6 +28,7 @@ import java.util.stream.IntStream;
 final class CommitPointDrill {
 
     private static final int KEYS = 24;
+    private static final int MAX_REPAIRS = 32;
     private static final CheckpointOptions COPY = CheckpointOptions.defaults().link(false);
 
     private final Simulation run;
@@ -48,6 +52,7 @@ final class CommitPointDrill {
                             dice,
                             drill::append,
                             drill::merge,
+                            drill::abandonMerge,
                             drill::recover,
                             drill::repair,
                             drill::checkpoint,
@@ -123,6 +128,23 @@ final class CommitPointDrill {
         }
     }
 
+    /** What is left of a merge that could not commit does not pass for a lost segment. */
+    private void abandonMerge() {
+        deleteSome();
+        side.put(KEYS - 1, 10);
+        side.seal();
+        String undeletable = run.either(dice) ? ".hint" : ".seg";
+        side.process().refusesToCreate = "MANIFEST.tmp"::equals;
+        side.process().refusesToDelete = name -> name.endsWith(undeletable);
+        assertThrows(StaveException.class, () -> side.store().merge());
+        side.kill();
+        SimulatedDirectory files = side.copyWithout("MANIFEST");
+        for (Damage damage : new Repairer(run, side).repair(files).damages()) {
+            assertEquals(List.of(), damage.lost(), damage::toString);
+        }
+        side.assertHolds(files, side.versions);
+    }
+
     /** The open deletes the inputs of a merge that was killed before it could record them in MERGED. */
     private void recover() {
         side.put(KEYS - 1, 10);
@@ -160,7 +182,11 @@ final class CommitPointDrill {
         Disks.deleteIf(!hasManifest, files, "MANIFEST");
         ProcessDirectory process = run.host.access(files);
         Repairer repairer = new Repairer(run, side);
-        for (SimulatedDirectory state : record(process, files, () -> repairer.repair(process, files))) {
+        List<SimulatedDirectory> states = record(process, files, () -> repairer.repair(process, files));
+        while (states.size() > MAX_REPAIRS) { // it starts by deleting each table of the image
+            states.remove(dice.below(states.size() - MAX_REPAIRS + 2));
+        }
+        for (SimulatedDirectory state : states) {
             repairer.repair(state);
             try (Stave store = side.open(state)) {
                 side.assertHolds(store, side.without(5));

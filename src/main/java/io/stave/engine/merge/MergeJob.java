@@ -388,8 +388,8 @@ final class MergeJob {
     void discard() throws IOException {
         close();
         for (long id : created) {
+            context.store().directory.delete(HintFile.name(id)); // first, or a repair could take it for a lost segment
             context.store().directory.delete(SegmentNames.segment(id));
-            context.store().directory.delete(HintFile.name(id));
         }
     }
 }
