@@ -9,7 +9,6 @@ import io.stave.Compression;
 import io.stave.Stave;
 import io.stave.StoreIOException;
 import io.stave.WriteOptions;
-import io.stave.engine.backup.SimulatedRestore;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.repair.Copy;
 import io.stave.engine.repair.Damage;
@@ -62,6 +61,7 @@ final class GapDrill {
                             drill::mergedAway,
                             drill::forkWithTheSameKeys,
                             drill::forkOfTheSource,
+                            drill::backupOfTheSource,
                             drill::expiredInSpare,
                             drill::cutOutput,
                             drill::interruptedRebuild,
@@ -267,13 +267,32 @@ final class GapDrill {
         side.putAll(300);
         SimulatedDirectory backup = side.checkpoint();
         side.close();
-        side.files = new SimulatedDirectory();
-        SimulatedRestore.run(run.host.access(backup), run.host.access(side.files));
+        side.restore(backup);
         side.open();
         side.store().merge();
         side.close();
         SimulatedDirectory files = side.copyWithout(side.newest(5).file());
         assertEquals(List.of(), unconfirmed(repairer.repair(files, ofFork, backup)));
+        repairer.assertRepaired(files, side.versions);
+    }
+
+    /** Without the MANIFEST of a restored store, MERGED still shows which writes it shares with its source. */
+    private void backupOfTheSource() {
+        SimulatedDirectory backup = side.checkpoint();
+        long[] saved = side.versions.clone();
+        side.putAll(300);
+        SimulatedDirectory later = side.checkpoint();
+        side.close();
+        side.restore(backup);
+        System.arraycopy(saved, 0, side.versions, 0, KEYS);
+        side.open();
+        side.put(0, 10);
+        side.store().merge();
+        side.close();
+        SimulatedDirectory files =
+                side.copyWithout("MANIFEST", DamagedFiles.hint(side.newest(5).file()));
+        side.newest(5).damageIn(files);
+        repairer.repair(files, later, backup);
         repairer.assertRepaired(files, side.versions);
     }
 

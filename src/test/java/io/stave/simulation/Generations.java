@@ -296,7 +296,7 @@ final class Generations {
         // A repair restarts the history, so only a hint can then show that an ancestor's record is the lost one.
         boolean lostHistory = wasReplaced && run.hasReached(Milestone.MANIFEST_REBUILT);
         boolean unproven = injury.hasLostManifest()
-                ? injury.hasLostSegment()
+                ? injury.hasLostSegment() || (lostHistory && run.repairs.rebuilds > 1)
                 : (lostHistory || !knowsStore) && injury.mayHaveLostDrop();
         if (unproven && (lostHistory || run.hasReached(Milestone.FORKED))) {
             run.ledger.skip(Check.MENDED, "no file that tells this fork from the others");

@@ -261,8 +261,7 @@ final class LeftoverDrill {
         }
         SimulatedDirectory checkpoint = side.checkpoint();
         side.close();
-        side.files = new SimulatedDirectory();
-        SimulatedRestore.run(run.host.access(checkpoint), run.host.access(side.files));
+        side.restore(checkpoint);
         side.open();
         IntStream.range(0, KEYS).forEach(side::delete);
         try (Snapshot unused = side.store().snapshot()) {

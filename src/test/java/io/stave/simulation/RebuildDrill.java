@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Compression;
 import io.stave.Snapshot;
-import io.stave.engine.backup.SimulatedRestore;
 import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.repair.Damage;
@@ -123,8 +122,7 @@ final class RebuildDrill {
         side.put(1, 10);
         SimulatedDirectory first = side.checkpoint();
         side.close();
-        side.files = new SimulatedDirectory();
-        SimulatedRestore.run(run.host.access(first), run.host.access(side.files));
+        side.restore(first);
         side.open();
         side.put(1, 10);
         side.store().merge();
@@ -140,8 +138,7 @@ final class RebuildDrill {
         side.putAll(10);
         SimulatedDirectory checkpoint = side.checkpoint();
         side.close();
-        side.files = new SimulatedDirectory();
-        SimulatedRestore.run(run.host.access(checkpoint), run.host.access(side.files));
+        side.restore(checkpoint);
         side.open();
         side.put(0, 10);
         side.close();

@@ -2,7 +2,6 @@ package io.stave.simulation;
 
 import io.stave.Compression;
 import io.stave.SegmentStats;
-import io.stave.engine.backup.SimulatedRestore;
 import io.stave.engine.io.SimulatedDirectory;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -102,10 +101,8 @@ final class RepairDrill {
     }
 
     private void restore() {
-        run.log("restore the drill's store");
         side.close();
-        side.files = new SimulatedDirectory();
-        SimulatedRestore.run(run.host.access(checkpoints.get(0)), run.host.access(side.files));
+        side.restore(checkpoints.get(0));
         beforeMerges.clear();
         ownCheckpoints = 0;
         restored = true;

@@ -56,6 +56,9 @@ final class Repairs {
     private final Set<Value> revived = new HashSet<>();
     private boolean lostCaches;
 
+    /** How many repairs have rebuilt a MANIFEST. */
+    int rebuilds;
+
     /** A repair leaves a segment alone that the MANIFEST does not list, so a later one may still find its damage. */
     final Set<String> injuredSegments = new HashSet<>();
 
@@ -422,6 +425,7 @@ final class Repairs {
         run.reachIf(!plan.copies().isEmpty(), Milestone.FILE_FROM_BACKUP);
         run.reachIf(plan.damages().stream().anyMatch(damage -> damage.backup() != null), Milestone.RECORD_FROM_BACKUP);
         run.reachIf(plan.rebuild() != null, Milestone.MANIFEST_REBUILT);
+        rebuilds += plan.rebuild() == null ? 0 : 1;
         run.reachIf(plan.losses().keys() > 0, Milestone.REPAIR_LOST_KEYS);
     }
 

@@ -19,6 +19,7 @@ import io.stave.StaveException;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
 import io.stave.engine.StoreInternals;
+import io.stave.engine.backup.SimulatedRestore;
 import io.stave.engine.common.EngineSettings;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.io.CrashState;
@@ -180,6 +181,13 @@ final class SideStore implements AutoCloseable {
         fork.blobs = blobs;
         fork.open();
         return fork;
+    }
+
+    /** Replaces the files of this closed store with those of a new one, which is restored from a checkpoint. */
+    void restore(SimulatedDirectory checkpoint) {
+        run.log("restore the drill's store");
+        files = new SimulatedDirectory();
+        SimulatedRestore.run(run.host.access(checkpoint), run.host.access(files));
     }
 
     /** Merges only the segments that have the values of these keys. */

@@ -77,7 +77,12 @@ final class BackupHistory {
     boolean isOwn(long sequence) {
         return isShared(sequence)
                 || (backup != null && isShared(backup.lastSealedSequence()))
-                || (isOfStore() && !hasDiverged(sequence) && !mayBeForked(sequence));
+                || ((isOfStore() || wasShared(sequence)) && !hasDiverged(sequence) && !mayBeForked(sequence));
+    }
+
+    /** Whether it was shared before the MANIFEST was lost. A restored store has only that link to its source. */
+    private boolean wasShared(long sequence) {
+        return backup != null && sequence <= recorded.last() && recorded.sharesWith(backup.history(), sequence);
     }
 
     /** Whether both histories prove that a sequence stands for different writes. */
