@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /** Flips one byte of an open store. It must never return that byte, and must report it once, until it is gone. */
@@ -45,7 +46,14 @@ final class DamageDrill implements StoreListener {
             side.work(30 + dice.below(40));
             side.put(side.anyKey(), 100);
             side.seal();
-            run.inTurn(dice, drill::read, drill::scrub, drill::read, drill::scrub, drill::readLongRecord)
+            run.inTurn(
+                            dice,
+                            drill::read,
+                            drill::scrub,
+                            drill::read,
+                            drill::scrub,
+                            drill::readLongRecord,
+                            drill::findDuringMerge)
                     .run();
         }
     }
@@ -100,6 +108,26 @@ final class DamageDrill implements StoreListener {
         run.ledger.make(Check.DAMAGE_REPORTED, () -> {
             assertEquals(List.of(), side.store().health().problems());
             assertEquals(hints, Disks.list(side.files, ".hint"));
+        });
+        side.check();
+    }
+
+    /** A merge also mends a segment that is marked while it seals the log. */
+    private void findDuringMerge() {
+        side.put(0, 100);
+        side.seal();
+        Stored victim = side.newest(0);
+        victim.damageIn(side.files);
+        side.put(1, 10);
+        side.put(1, 10);
+        side.slowDownFsyncs(Duration.ofSeconds(2));
+        CompletableFuture<?> merge = run.scheduler.start(() -> side.store().merge());
+        run.idle(Duration.ofSeconds(1));
+        run.ledger.make(Check.DEAD_DAMAGE, () -> {
+            assertThrows(CorruptionException.class, () -> side.read(side.store(), 0));
+            side.put(0, 10);
+            Simulation.join(merge);
+            assertEquals(List.of(), damagedIds(victim.file()));
         });
         side.check();
     }

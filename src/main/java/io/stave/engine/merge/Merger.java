@@ -120,7 +120,6 @@ public final class Merger {
         return reported(false, merged -> {
                     long writtenBefore = drops.writtenBytes();
                     boolean hadDrops = !store.reads.drops().isEmpty(); // they may end during the merge
-                    List<Segment> damaged = store.damage.segments();
                     drops.release();
                     try {
                         merge(chosen, merged);
@@ -132,9 +131,11 @@ public final class Merger {
                     if (chosen == null && (drops.finish() || hadDrops)) {
                         merge(null, merged); // their homes and tombstones
                     }
+                    // The plans have left these out, including any that were marked meanwhile.
                     mend(
-                            damaged.stream()
+                            store.damage.segments().stream()
                                     .filter(segment -> chosen == null || chosen.contains(segment.id()))
+                                    .filter(segment -> !merged.damaged.contains(segment.id()))
                                     .toList(),
                             merged);
                     merged.bytesForDrops = drops.writtenBytes() - writtenBefore;
