@@ -1,6 +1,5 @@
 package io.stave.simulation;
 
-import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -15,6 +14,7 @@ import io.stave.engine.repair.RepairPlan;
 import io.stave.engine.repair.SimulatedRepair;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -216,7 +216,13 @@ final class RepairReport {
                 boolean hasRecords =
                         SegmentRecord.list(run.keys, damaged, name).stream().anyMatch(record -> record.sequence() > 0);
                 if (hasRecords && Disks.list(repaired, name).isEmpty()) {
-                    assertArrayEquals(Disks.read(damaged, name), Disks.read(quarantine, name), name);
+                    // It has a suffix if the repair has first mended the file, and then replaced that too.
+                    assertTrue(
+                            Stream.of(name, name + ".1")
+                                    .filter(quarantine::has)
+                                    .anyMatch(kept ->
+                                            Arrays.equals(Disks.read(damaged, name), Disks.read(quarantine, kept))),
+                            () -> name + " is not in the quarantine");
                 }
             }
         });

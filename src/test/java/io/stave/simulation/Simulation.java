@@ -37,6 +37,9 @@ final class Simulation {
     /** A run takes no further step after this much work. A few long runs would otherwise take most of the time. */
     private static final long MAX_POINTS = 400_000;
 
+    /** Each checkpoint keeps several copies of the store on the heap. */
+    private static final long MAX_DISK_BYTES = 16 << 20;
+
     private static final int MAX_REAL_COPIES = 4;
     private static final int MAX_COMBINATIONS = 12;
 
@@ -138,7 +141,7 @@ final class Simulation {
         try {
             step(-1, scenario.seed(), host::open, bugs);
             for (Scenario.Step step : scenario.steps()) {
-                if (scheduler.points() > MAX_POINTS) {
+                if (scheduler.points() > MAX_POINTS || host.disk().used() > MAX_DISK_BYTES) {
                     break;
                 }
                 log.add("#" + step.index() + " " + step.operation());
