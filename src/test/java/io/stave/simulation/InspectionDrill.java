@@ -64,6 +64,7 @@ final class InspectionDrill {
                             drill::dryRunDuringWrites,
                             drill::dryRunOfDamage,
                             drill::image,
+                            drill::imageDuringMerge,
                             drill::identities,
                             drill::recordChecks,
                             drill::view,
@@ -113,9 +114,31 @@ final class InspectionDrill {
                 foreseen.damages().stream().map(essence).toList());
     }
 
+    /** The writer merges its active segment just before that is read, which says nothing about the tables. */
+    private void imageDuringMerge() {
+        openWithImage();
+        side.putAll(10);
+        run.idle(Duration.ofSeconds(30)); // until the tables have these writes
+        String active = side.newest(0).file();
+        ProcessDirectory process = run.host.access(side.files);
+        process.onOpen = name -> {
+            if (name.equals(active) && side.files.has(active)) {
+                side.put(0, 10);
+                side.store().merge();
+                run.idle(Duration.ofSeconds(1));
+            }
+        };
+        ImageInspection inspection = inspectImage(process);
+        assertEquals(Map.of(), inspection.unusable());
+        assertTrue(inspection.usable() > 0);
+    }
+
     private ImageInspection inspectImage() {
+        return inspectImage(run.host.access(side.files));
+    }
+
+    private ImageInspection inspectImage(ProcessDirectory process) {
         try {
-            ProcessDirectory process = run.host.access(side.files);
             ImageInspection inspection = ImageInspection.of(process);
             assertEquals(List.of(), process.held());
             return inspection;

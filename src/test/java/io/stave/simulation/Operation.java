@@ -147,7 +147,8 @@ enum Operation {
     ACCOUNTING_DRILL(2, AccountingDrill::run),
     REBUILD_DRILL(3, RebuildDrill::run),
     GAP_DRILL(3, GapDrill::run),
-    INSPECTION_DRILL(2, InspectionDrill::run);
+    INSPECTION_DRILL(2, InspectionDrill::run),
+    HEAP_DRILL(1, HeapDrill::run);
 
     /** Each of these is a run of its own. They are listed in rounds, as often as their weight says. */
     static final List<Operation> DRILLS = IntStream.range(
@@ -220,8 +221,15 @@ enum Operation {
             case KEEP_SCANNING, COMMANDS -> configuration.expiringPercent() == 0;
             case OPERATOR -> Operator.suits(configuration);
             case LOSE_CACHES, SHORT_PROCESS -> configuration.savesImage();
-            case INTERVAL, WRITE_DRILL, GROUP_DRILL, PACE_DRILL, LOG_DRILL, QUOTA_DRILL, LOCK_DRILL, ISOLATION_DRILL ->
-                configuration.stallRate() == 0;
+            case INTERVAL,
+                    WRITE_DRILL,
+                    GROUP_DRILL,
+                    PACE_DRILL,
+                    LOG_DRILL,
+                    QUOTA_DRILL,
+                    LOCK_DRILL,
+                    ISOLATION_DRILL,
+                    HEAP_DRILL -> configuration.stallRate() == 0;
             case MANY_CHECKPOINTS -> configuration.keys() <= 40 && configuration.valueLength() <= 600;
             case FOLLOW -> configuration.keepsChanges();
             default -> true;

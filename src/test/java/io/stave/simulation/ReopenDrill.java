@@ -14,6 +14,7 @@ import io.stave.engine.common.Delays;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.io.FileHeader;
+import io.stave.engine.keydir.SavedTable;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -59,6 +60,9 @@ final class ReopenDrill {
             run.idle(Duration.ofSeconds(20));
             run.ledger.make(Check.REOPEN, () -> {
                 drill.compareStatistics(source);
+                if (source < 2) {
+                    drill.readDamagedTables();
+                }
                 drill.useDuringLoad(source < 2);
                 drill.expire();
                 if (source == 0) {
@@ -125,6 +129,28 @@ final class ReopenDrill {
                         .toList());
         side.reopen();
         assertNull(side.store().recoveryReport().keydirRejected(), "a damaged table stays");
+    }
+
+    /** The open checks only the header of a table. A lookup that meets a damaged block waits for its stripe. */
+    private void readDamagedTables() {
+        run.idle(Duration.ofSeconds(20));
+        Stats before = side.store().stats();
+        side.close();
+        int share = dice.of(1, 4);
+        for (String table : Disks.list(side.files, ".table")) {
+            if (Disks.read(side.files, table).length > SavedTable.BLOCK_LENGTH && dice.oneIn(share)) {
+                side.files.flip(table, SavedTable.BLOCK_LENGTH + 10);
+            }
+        }
+        side.open();
+        if (dice.oneIn(2)) {
+            side.check();
+        }
+        Stats after = side.store().stats();
+        assertEquals(before.keys(), after.keys());
+        assertEquals(before.space().liveBytes(), after.space().liveBytes());
+        side.check();
+        run.idle(Duration.ofSeconds(20));
     }
 
     /** Writes, merges and checkpoints do not wait for a load that pauses, and leave no blob behind. */

@@ -45,6 +45,8 @@ final class SupplyDrill {
                     run.inTurn(
                             dice,
                             drill::dropFromBackup,
+                            drill::dropFromManifestOfBackup,
+                            drill::recordsOfLog,
                             drill::logFromCopy,
                             drill::rolledBack,
                             drill::staleManifest,
@@ -85,6 +87,41 @@ final class SupplyDrill {
             IntStream.range(0, KEYS)
                     .filter(key -> key != 21)
                     .forEach(key -> assertEquals(side.versions[key], side.read(store, key), "key " + key));
+        }
+    }
+
+    /** The record of an unfinished drop is damaged in the backup too, so only the backup's MANIFEST has it. */
+    private void dropFromManifestOfBackup() {
+        SimulatedDirectory backup;
+        try (Snapshot unused = side.store().snapshot()) {
+            side.drop(0, 10);
+            side.put(20, 10);
+            backup = side.checkpoint();
+            side.kill();
+        }
+        Stored drop = side.records(side.files).stream()
+                .filter(record -> record.kind() == RecordKind.DROP)
+                .findAny()
+                .orElseThrow();
+        SimulatedDirectory files = side.copyWithout("MANIFEST");
+        Stream.of(files, backup).forEach(drop::damageIn);
+        repairer.repair(files, backup);
+        repairer.assertRepaired(files, side.versions);
+    }
+
+    /** A copy has only some of what the log has lost. The MANIFEST proves that the store had those records. */
+    private void recordsOfLog() {
+        side.seal();
+        IntStream.range(0, 6).forEach(key -> side.put(key, 100));
+        run.idle(Duration.ofSeconds(2));
+        side.kill();
+        SimulatedDirectory copy = side.copy();
+        SimulatedDirectory files = side.copy();
+        side.newest(2).damageIn(files);
+        Stream.of(files, copy).forEach(side.newest(4)::damageIn);
+        assertEquals(List.of(), repairer.repair(files, copy).unconfirmed());
+        try (Stave store = side.open(files)) {
+            assertEquals(side.versions[2], side.read(store, 2));
         }
     }
 

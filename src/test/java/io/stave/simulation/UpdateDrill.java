@@ -69,6 +69,7 @@ final class UpdateDrill {
                     run.inTurn(
                             dice,
                             drill::replaceBadCopy,
+                            drill::replaceBlobOfFork,
                             drill::keepFromDamagedMerge,
                             drill::completeCaches,
                             drill::rollBack,
@@ -108,6 +109,29 @@ final class UpdateDrill {
             assertEquals(1, update(QUICK).copied());
             assertArrayEquals(whole, Disks.read(target, name));
         }
+    }
+
+    /** Only its header tells this blob from the store's. It too is replaced only if the store's is intact. */
+    private void replaceBlobOfFork() {
+        side.close();
+        byte[] value = side.value(BLOB_LENGTH);
+        SimulatedDirectory ofFork;
+        try (SideStore fork = side.fork()) {
+            fork.put(1, value, WriteOptions.defaults());
+            ofFork = fork.checkpoint();
+        }
+        side.open();
+        side.put(1, value, WriteOptions.defaults());
+        update(QUICK);
+        String name = side.newest(1).blob();
+        Disks.copy(ofFork, target, name);
+        int live = Disks.read(side.files, name).length / 2;
+        side.files.flip(name, live);
+        assertRefusedAsDamaged(name, QUICK);
+        assertArrayEquals(Disks.read(ofFork, name), Disks.read(target, name));
+        side.files.flip(name, live);
+        update(QUICK);
+        assertArrayEquals(Disks.read(side.files, name), Disks.read(target, name));
     }
 
     /** The output of a merge is verified before it replaces intact records. New records are only on request. */
