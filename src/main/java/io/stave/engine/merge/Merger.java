@@ -120,6 +120,7 @@ public final class Merger {
         return reported(false, merged -> {
                     long writtenBefore = drops.writtenBytes();
                     boolean hadDrops = !store.reads.drops().isEmpty(); // they may end during the merge
+                    List<Segment> damaged = store.damage.segments();
                     drops.release();
                     try {
                         merge(chosen, merged);
@@ -131,9 +132,10 @@ public final class Merger {
                     if (chosen == null && (drops.finish() || hadDrops)) {
                         merge(null, merged); // their homes and tombstones
                     }
-                    // The plans have left these out, including any that were marked meanwhile.
+                    // The plans have left these out, and a mark may have come or gone meanwhile.
                     mend(
-                            store.damage.segments().stream()
+                            Stream.concat(damaged.stream(), store.damage.segments().stream())
+                                    .distinct()
                                     .filter(segment -> chosen == null || chosen.contains(segment.id()))
                                     .filter(segment -> !merged.damaged.contains(segment.id()))
                                     .toList(),
