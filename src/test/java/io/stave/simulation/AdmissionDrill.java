@@ -215,9 +215,18 @@ final class AdmissionDrill {
         run.idle(Duration.ofMillis(500));
         long spare = volume.spare();
         if (spare > 1_000 && segments.equals(Disks.list(side.files, ".seg"))) { // a roll in flight reserves more
-            side.put(1, (int) Math.min(spare - 900, 8_000));
+            long stats = lengthOfStats();
+            StoreFullException refusal = SmallVolume.refusal(() -> side.put(1, (int) Math.min(spare - 900, 8_000)));
+            assertTrue(refusal == null || lengthOfStats() > stats, () -> "although STATS has not grown: " + refusal);
         }
         Simulation.join(ahead);
+    }
+
+    private long lengthOfStats() {
+        return Stream.of("STATS", "STATS.tmp")
+                .filter(side.files::has)
+                .mapToLong(name -> Disks.read(side.files, name).length)
+                .sum();
     }
 
     /** Another program takes all free space. The file RESERVE lets the store be emptied all the same. */

@@ -262,13 +262,17 @@ final class Reports {
         });
     }
 
-    /** An output is no longer than a segment or an input, unless a single record or its dictionary is. */
+    /**
+     * An output is no longer than a segment or an input, unless a single record or its dictionary is. The tombstones
+     * that the merge writes for a drop are an input too.
+     */
     private void checkLength(SegmentStats output, SimulatedDirectory files, Stats before) {
         long records = SegmentRecord.list(run.keys, files, output.fileName()).stream()
                 .filter(record -> record.kind().scope() == RecordKind.Scope.KEY)
                 .count();
         assertTrue(
                 records <= 1
+                        || (before.unfinishedDrops() > 0 && output.tombstoneBytes() > 0)
                         || Disks.header(files, output.fileName()).compressed()
                         || output.length() <= run.promises.longestSegment(before),
                 () -> "too long: " + output);
