@@ -303,6 +303,10 @@ final class InspectionDrill {
             }
             try (CheckpointView view = own.open();
                     ReadableFile file = view.open(log)) {
+                Disks.delete(side.files, victim.file());
+                try (ReadableFile lost = view.open(victim.file())) {
+                    assertEquals(0, lost.length(), "a lost file, which a backup must find damaged");
+                }
                 side.store().close();
                 assertThrows(StoreClosedException.class, () -> file.read(ByteBuffer.allocate(1), 0));
                 assertThrows(StoreClosedException.class, () -> view.open(log));

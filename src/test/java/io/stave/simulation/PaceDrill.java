@@ -226,7 +226,9 @@ final class PaceDrill implements StoreListener {
                 && Thread.currentThread().getName().equals("stave-merge")
                 && attempts.add(run.millis());
         reopen(PolicyDrill.LAX.segmentDeadRatio(0.3));
-        run.idle(Duration.ofMinutes(3));
+        run.idle(Duration.ofMinutes(2));
+        IntStream.range(0, 20).forEach(i -> side.put(2 * i + 1, 1)); // wakes the worker during its backoff
+        run.idle(Duration.ofMinutes(1));
         String health = side.store().health().describe();
         if (refused.startsWith(".hint")) { // which is optional
             assertTrue(!rounds.isEmpty() && !attempts.isEmpty(), health);

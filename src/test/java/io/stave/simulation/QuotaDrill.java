@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** The disk refuses a write although it reports free space. The store repeats exactly those that may then succeed. */
 final class QuotaDrill {
@@ -39,7 +40,8 @@ final class QuotaDrill {
 
             run.ledger.make(
                     Check.ADMISSION,
-                    run.inTurn(dice, drill::alone, drill::together, drill::expiredBlob, drill::manifest));
+                    run.inTurn(
+                            dice, drill::alone, drill::together, drill::resubmit, drill::expiredBlob, drill::manifest));
         }
     }
 
@@ -91,6 +93,29 @@ final class QuotaDrill {
         assertTrue(refusals <= 12, () -> refusals + " attempts");
         refuseAppends(0);
         side.check();
+    }
+
+    /** A transaction that is submitted again conflicts with a write that was admitted after its first attempt. */
+    private void resubmit() {
+        open(false);
+        side.slowDownFsyncs(Duration.ofSeconds(1));
+        CompletableFuture<?> held = side.putAsync(0, 10, SYNC);
+        run.idle(Duration.ofMillis(300));
+        refuseAppends(1);
+        int[] attempts = new int[1];
+        CompletableFuture<?> transaction =
+                run.scheduler.start(() -> side.store().runInTransaction(tx -> {
+                    attempts[0]++;
+                    tx.put(
+                            new byte[] {1, 0},
+                            new byte
+                                    [(int) tx.range(new byte[] {1}, new byte[] {2})
+                                            .count()]);
+                }));
+        run.idle(Duration.ofMillis(300));
+        CompletableFuture<?> put = run.scheduler.start(() -> side.store().put(new byte[] {1, 1}, new byte[1]));
+        Stream.of(held, transaction, put).forEach(Simulation::join);
+        assertTrue(attempts[0] > 1, "the transaction has missed a write to its range");
     }
 
     /** Its file waits a minute for its tombstone, and then goes without, since nothing else may free the disk. */

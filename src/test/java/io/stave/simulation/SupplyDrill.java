@@ -249,7 +249,15 @@ final class SupplyDrill {
         SimulatedDirectory files = side.copy();
         victim.damageIn(files);
         Disks.delete(files, DamagedFiles.hint(victim.file()));
-        Disks.deleteIf(run.either(dice), files, "MANIFEST");
+        if (run.either(dice)) {
+            Disks.delete(files, "MANIFEST");
+        } else if (run.either(dice)) { // then nothing says that its segment may have a drop
+            side.records(side.files).stream()
+                    .filter(record -> record.kind() == RecordKind.DROP)
+                    .map(Stored::file)
+                    .distinct()
+                    .forEach(home -> files.flip(home, 20));
+        }
         repairer.repair(files);
         repairer.assertRepaired(files, side.versions);
     }
