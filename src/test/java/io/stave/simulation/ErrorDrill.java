@@ -158,7 +158,9 @@ final class ErrorDrill {
             side.assertHolds(side.files.afterCrash(CrashState.syncedOnly()), side.versions);
             IntStream.range(0, 3).forEach(i -> side.putAll(400));
             String health = side.store().health().describe();
-            assertTrue(health.contains("unable to create a thread"), health);
+            run.assertWarned("unable to create a thread");
+            // A thread that was stalled may have done the work since.
+            assertTrue(health.contains("unable to create a thread") || run.configuration.stallRate() > 0, health);
             SimulatedDirectory target = new SimulatedDirectory();
             Simulation.join(StoreInternals.checkpointAsync(
                     side.store(), run.host.access(target), CheckpointOptions.defaults()));

@@ -188,7 +188,7 @@ final class RepairCase {
 
     private void offer(Stored record, boolean proven) {
         offered.add(record.sequence());
-        if (record.kind() == RecordKind.TOMBSTONE) {
+        if (record.kind() == RecordKind.TOMBSTONE || record.kind() == RecordKind.DROP) {
             offeredDeletes.add(record);
         }
         if (proven) {
