@@ -156,15 +156,24 @@ public final class Merger {
         });
     }
 
-    /** Tries to finish the drops, so that their homes can be merged. Returns whether that has freed a home. */
+    /** Tries to finish the drops, so that their homes can be merged. Returns whether there is more to merge. */
     boolean freeHomes() {
         Set<Long> homes = store.reads.drops().homes();
         if (homes.isEmpty() || space.linksHoldSpace()) {
             return false;
         }
         controller.expectProgress(false); // or the tombstones would wait for a merge
+        long garbage = deadBytes();
+        exclusively(merged -> advanceDrops(false), new MergeCounters());
+        if (deadBytes() > garbage) {
+            return true; // merging the released records spares them their tombstones
+        }
         exclusively(merged -> advanceDrops(true), new MergeCounters());
         return !store.reads.drops().homes().containsAll(homes);
+    }
+
+    private long deadBytes() {
+        return segments.list().stream().mapToLong(Segment::deadBytes).sum();
     }
 
     /** A merge copies a dropped record until it is released, and leaves the home of a drop alone. */
