@@ -68,6 +68,9 @@ final class Cluster {
     /** The wall-clock error of the majority of nodes in milliseconds, keyed by the time it began. */
     private final TreeMap<Long, Long> wrong = new TreeMap<>(Map.of(0L, 0L));
 
+    /** The nodes that have lost their disk and not started since. They are new members, whose clock no peer knows. */
+    private final Set<Integer> withoutClock = new HashSet<>();
+
     private final Set<PeerId> slow = new HashSet<>();
 
     /** How often each node has rejoined without its data. */
@@ -134,6 +137,9 @@ final class Cluster {
         if (simulatedHost(node).process() == null) {
             simulatedHost(node).files.values().forEach(files -> files.data.heal()); // An operator would just retry.
             var unused = new Process(this, simulatedHost(node), members.get(node));
+            if (withoutClock.remove(node)) {
+                recordClockError();
+            }
         }
     }
 
@@ -228,6 +234,8 @@ final class Cluster {
         lives.merge(place, 1, Integer::sum);
         simulatedHost.loseDisk(next);
         lostDisks.add(new Lost(place, world.now()));
+        withoutClock.add(node);
+        recordClockError();
         return true;
     }
 
@@ -249,9 +257,23 @@ final class Cluster {
             simulatedHost(node).clockErrorMillis += millis;
             simulatedHost(node).wasSet = true;
         });
-        long[] all =
-                hosts.stream().mapToLong(one -> one.clockErrorMillis).sorted().toArray();
-        wrong.put(world.now(), all[(all.length - 1) / 2]);
+        recordClockError();
+    }
+
+    /** A peer may still count the last sample of a replaced member, so the worse of both medians applies. */
+    private void recordClockError() {
+        long ofAll = medianClockError(Set.of());
+        long ofKnown = medianClockError(withoutClock);
+        wrong.put(world.now(), Math.abs(ofAll) > Math.abs(ofKnown) ? ofAll : ofKnown);
+    }
+
+    private long medianClockError(Set<Integer> without) {
+        long[] errors = IntStream.range(0, hosts.size())
+                .filter(node -> !without.contains(node))
+                .mapToLong(node -> simulatedHost(node).clockErrorMillis)
+                .sorted()
+                .toArray();
+        return errors[(errors.length - 1) / 2];
     }
 
     /** Whether a node's wall clock was ever stepped. */
