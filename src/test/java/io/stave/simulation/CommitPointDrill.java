@@ -28,7 +28,6 @@ import java.util.stream.IntStream;
 final class CommitPointDrill {
 
     private static final int KEYS = 24;
-    private static final int MAX_REPAIRS = 32;
     private static final CheckpointOptions COPY = CheckpointOptions.defaults().link(false);
 
     private final Simulation run;
@@ -183,9 +182,6 @@ final class CommitPointDrill {
         ProcessDirectory process = run.host.access(files);
         Repairer repairer = new Repairer(run, side);
         List<SimulatedDirectory> states = record(process, files, () -> repairer.repair(process, files));
-        while (states.size() > MAX_REPAIRS) { // it starts by deleting each table of the image
-            states.remove(dice.below(states.size() - MAX_REPAIRS + 2));
-        }
         for (SimulatedDirectory state : states) {
             repairer.repair(state);
             try (Stave store = side.open(state)) {

@@ -188,7 +188,7 @@ final class Operator {
     }
 
     private boolean isLive(SegmentRecord record) {
-        Value value = record.end() > record.first() ? run.history.current()[record.first()] : null;
+        Value value = record.hasKeys() ? run.history.current()[record.first()] : null;
         return value != null && value.minVersion == record.sequence() && value.maxVersion == record.sequence();
     }
 

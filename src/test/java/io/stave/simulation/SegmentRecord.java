@@ -15,6 +15,11 @@ import java.util.List;
 /** A record as its file has it. It applies to the keys from {@code first} to before {@code end}. */
 record SegmentRecord(RecordKind kind, int offset, int length, long sequence, boolean continues, int first, int end) {
 
+    /** False for a marker, and for a key outside the universe. */
+    boolean hasKeys() {
+        return end > first;
+    }
+
     static ByteBuffer content(SimulatedDirectory files, String name) {
         return ByteBuffer.wrap(Disks.read(files, name)).order(ByteOrder.LITTLE_ENDIAN);
     }

@@ -394,7 +394,7 @@ final class SideStore implements AutoCloseable {
 
     boolean isLive(Stored record) {
         return record.kind().isPut()
-                && record.record().end() > record.record().first()
+                && record.record().hasKeys()
                 && versions[record.record().first()] == record.sequence();
     }
 

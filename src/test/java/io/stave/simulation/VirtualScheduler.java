@@ -40,7 +40,7 @@ final class VirtualScheduler {
     private static final long MAX_STEP_NANOS = TimeUnit.MINUTES.toNanos(30);
 
     /** Background work that passes this many without touching a file or sleeping is a busy loop. */
-    private static final long MAX_IDLE_POINTS = 300_000;
+    private static final long MAX_IDLE_POINTS = 100_000;
 
     /** In real time, how long a thread may keep its turn. */
     private static final long WATCHDOG_SECONDS = 120;

@@ -207,6 +207,17 @@ public final class MergeInputs {
         return sealed(new HashSet<>(plan.segmentIds()));
     }
 
+    /** Returns the segments that had a damage mark when the plan was made. */
+    List<Segment> excludedAsDamaged(MergePlan plan) {
+        Set<Long> ids = plan.excluded().stream()
+                .filter(exclusion -> exclusion.reason().equals(MergePicker.DAMAGED))
+                .map(MergePlan.Exclusion::segmentId)
+                .collect(Collectors.toSet());
+        return segments.list().stream()
+                .filter(segment -> ids.contains(segment.id()))
+                .toList();
+    }
+
     private List<Segment> sealed(Set<Long> ids) {
         return segments.list().stream()
                 .filter(segment -> ids.contains(segment.id()) && segment.state() == Segment.State.SEALED)

@@ -31,6 +31,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MergePicker {
 
+    static final String DAMAGED = "damaged: merged on its own, once its corrupt records are dead";
+
     /** A round must reclaim 1/N of a new segment's length to justify its fsyncs. */
     private static final int MIN_GAIN_DIVISOR = 16;
 
@@ -133,7 +135,7 @@ public final class MergePicker {
             if (reason != null) {
                 exclude(candidate, reason);
             } else if (candidate.stats.damaged()) {
-                exclude(candidate, "damaged: merged on its own, once its corrupt records are dead");
+                exclude(candidate, DAMAGED);
             } else {
                 eligible.add(candidate);
             }

@@ -1,5 +1,7 @@
 package io.stave.engine.merge;
 
+import java.util.function.BooleanSupplier;
+import java.util.LinkedHashSet;
 import io.stave.CorruptionException;
 import io.stave.DiskRoom.Level;
 import io.stave.MergePlan;
@@ -117,32 +119,27 @@ public final class Merger {
 
     /** Merges the chosen segments, or all if {@code chosen} is null. */
     public MergeReport merge(@Nullable Collection<Long> chosen) {
-        return reported(false, merged -> {
-                    long writtenBefore = drops.writtenBytes();
-                    boolean hadDrops = !store.reads.drops().isEmpty(); // they may end during the merge
-                    List<Segment> damaged = store.damage.segments();
-                    drops.release();
-                    try {
-                        merge(chosen, merged);
-                    } catch (NoSpaceException e) {
-                        if (chosen != null || !hadDrops) { // otherwise the garbage in their homes may make room
-                            throw e;
-                        }
-                    }
-                    if (chosen == null && (drops.finish() || hadDrops)) {
-                        merge(null, merged); // their homes and tombstones
-                    }
-                    // The plans have left these out, and a mark may have come or gone meanwhile.
-                    mend(
-                            Stream.concat(damaged.stream(), store.damage.segments().stream())
-                                    .distinct()
-                                    .filter(segment -> chosen == null || chosen.contains(segment.id()))
-                                    .filter(segment -> !merged.damaged.contains(segment.id()))
-                                    .toList(),
-                            merged);
-                    merged.bytesForDrops = drops.writtenBytes() - writtenBefore;
-                })
-                .report();
+        return reported(false, merged -> mergeAndMend(chosen, merged)).report();
+    }
+
+    private void mergeAndMend(@Nullable Collection<Long> chosen, MergeCounters merged) throws IOException {
+        long writtenBefore = drops.writtenBytes();
+        boolean hadDrops = !store.reads.drops().isEmpty(); // they may end during the merge
+        Set<Segment> damaged = new LinkedHashSet<>();
+        drops.release();
+        try {
+            merge(chosen, merged, damaged);
+        } catch (NoSpaceException e) {
+            if (chosen != null || !hadDrops) { // otherwise the garbage in their homes may make room
+                throw e;
+            }
+        }
+        if (chosen == null && (drops.finish() || hadDrops)) {
+            merge(null, merged, damaged); // their homes and tombstones
+        }
+        damaged.removeIf(segment -> merged.damaged.contains(segment.id())); // a round has just tried these
+        mend(List.copyOf(damaged), merged);
+        merged.bytesForDrops = drops.writtenBytes() - writtenBefore;
     }
 
     /** Rewrites each of these damaged segments, unless a corrupt record is live or there is no room for the copy. */
@@ -151,7 +148,8 @@ public final class Merger {
             sealIfActive(damaged.get()); // so that the next steps read its hint, not its records
             sweeper.sweepAll();
             Set<Long> homes = store.reads.drops().homes();
-            advanceDrops(damaged.get().stream().anyMatch(segment -> homes.contains(segment.id())));
+            boolean hitsHome = damaged.get().stream().anyMatch(segment -> homes.contains(segment.id()));
+            advanceDrops(() -> hitsHome);
             mend(damaged.get(), merged);
         });
     }
@@ -164,23 +162,24 @@ public final class Merger {
         }
         controller.expectProgress(false); // or the tombstones would wait for a merge
         long garbage = deadBytes();
-        exclusively(merged -> advanceDrops(false), new MergeCounters());
-        if (deadBytes() > garbage) {
-            return true; // merging the released records spares them their tombstones
-        }
-        exclusively(merged -> advanceDrops(true), new MergeCounters());
-        return !store.reads.drops().homes().containsAll(homes);
+        // Records that are released now are merged first, which spares them their tombstones.
+        exclusively(merged -> advanceDrops(() -> deadBytes() <= garbage), new MergeCounters());
+        return deadBytes() > garbage || !store.reads.drops().homes().containsAll(homes);
     }
 
     private long deadBytes() {
         return segments.list().stream().mapToLong(Segment::deadBytes).sum();
     }
 
-    /** A merge copies a dropped record until it is released, and leaves the home of a drop alone. */
-    private void advanceDrops(boolean finish) {
+    /**
+     * A merge copies a dropped record until it is released, and leaves the home of a drop alone.
+     *
+     * @param finish asked after the release
+     */
+    private void advanceDrops(BooleanSupplier finish) {
         try {
             drops.release();
-            if (finish) {
+            if (finish.getAsBoolean()) {
                 drops.finish();
             }
         } catch (CorruptionException | StoreFullException e) {
@@ -275,7 +274,9 @@ public final class Merger {
         }
     }
 
-    private void merge(@Nullable Collection<Long> chosen, MergeCounters merged) throws IOException {
+    /** Executes one plan, and adds the segments that it leaves out for their damage marks to {@code damaged}. */
+    private void merge(@Nullable Collection<Long> chosen, MergeCounters merged, Set<Segment> damaged)
+            throws IOException {
         MergePlan plan = plan(chosen);
         if (plan.inputs().stream().anyMatch(input -> input.state() == SegmentStats.State.ACTIVE)) {
             StaveException unsealed = sealLog();
@@ -285,6 +286,7 @@ public final class Merger {
                 throw unsealed;
             }
         }
+        damaged.addAll(inputs.excludedAsDamaged(plan));
         runAll(inputs.of(plan), merged);
         if (!merged.notRecoded.isEmpty()) {
             recodeRemainder(merged);
