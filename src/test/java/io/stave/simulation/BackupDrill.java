@@ -67,8 +67,17 @@ final class BackupDrill {
         } else if (dice.oneIn(3)) {
             Disks.list(files, ".hint").forEach(hint -> Disks.delete(files, hint));
         }
+        SimulatedDirectory restored = backUpAndRestore(run, run.host.access(files), backups);
+        assertTrue(side.drops || blobs.equals(Disks.list(restored, ".blob")), "the backup has a dead blob");
+        try (Stave store = side.open(restored)) {
+            side.assertHolds(store, side.versions);
+            store.merge();
+            assertEquals(List.of(), store.health().problems());
+        }
+    }
+
+    static SimulatedDirectory backUpAndRestore(Simulation run, ProcessDirectory process, SimulatedTree backups) {
         run.log("back up the drill's store");
-        ProcessDirectory process = run.host.access(files);
         SimulatedDirectory restored = new SimulatedDirectory();
         try (Repository repository = Repository.open(new DirectoryTarget(backups.access(process)), "backups", true)) {
             String id = StoreBackup.create(
@@ -80,11 +89,6 @@ final class BackupDrill {
             throw new UncheckedIOException(e);
         }
         assertEquals(List.of(), process.held());
-        assertTrue(side.drops || blobs.equals(Disks.list(restored, ".blob")), "the backup has a dead blob");
-        try (Stave store = side.open(restored)) {
-            side.assertHolds(store, side.versions);
-            store.merge();
-            assertEquals(List.of(), store.health().problems());
-        }
+        return restored;
     }
 }

@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import io.stave.engine.format.manifest.ListedSegment;
 import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -114,6 +115,10 @@ final class CheckpointDrill {
         assertTrue(durable.has("CHECKPOINT") && !durable.has("CHECKPOINT.tmp"), "the markers");
         assertEquals(side.liveBlobs(target).size(), report.blobs(), side.drops ? report.blobs() : 0);
         assertNull(report.preserved());
+        assertEquals(
+                Disks.manifest(target).segments().stream().mapToLong(ListedSegment::length).sum()
+                        + Disks.list(target, ".blob").stream().mapToLong(name -> Disks.read(target, name).length).sum(),
+                report.bytes());
         assertFalse(
                 report.duration().isNegative() || report.duration().toMillis() > run.millis() - began + 1,
                 report::toString);

@@ -169,7 +169,7 @@ final class CommitPointDrill {
     /** It can be repeated, and has made the writes of a killed process durable (I10). */
     private void repair() {
         boolean hasManifest = run.either(dice);
-        side.settings = side.settings.withImageKeys(dice.oneIn(3) ? 2 : side.settings.imageKeys());
+        side.settings = side.settings.withImageKeys(dice.oneIn(10) ? 2 : side.settings.imageKeys());
         side.reopen();
         side.put(1, 10);
         side.seal();

@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import java.util.stream.IntStream;
 import io.stave.engine.format.blob.BlobNames;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
@@ -44,6 +45,11 @@ final class DamagedFiles {
         /** Flips its last byte. A second call restores it. */
         void damageIn(SimulatedDirectory files) {
             files.flip(file, end() - 1);
+        }
+
+        /** Flips all its bytes. */
+        void destroyIn(SimulatedDirectory files) {
+            IntStream.range(record.offset(), end()).forEach(offset -> files.flip(file, offset));
         }
 
         boolean appliesTo(int key) {

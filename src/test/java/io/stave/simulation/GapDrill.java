@@ -23,8 +23,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * No hint names the lost records. A repair fills the gap from backups and spare segments, and knows which values are
- * certain.
+ * No hint names the lost records. A repair fills the gap from backups, and knows which values are certain.
  */
 final class GapDrill {
 
@@ -53,8 +52,7 @@ final class GapDrill {
                             dice,
                             drill::gapInTheLog,
                             drill::olderBackup,
-                            drill::bareBackup,
-                            drill::spares,
+                            drill::bareBackup, drill::bareBackupOfFork, drill::unrelatedBackup, drill::seemingTornTail,
                             drill::tornTail,
                             drill::forkAfterMerge,
                             drill::destroyedSegment,
@@ -62,7 +60,6 @@ final class GapDrill {
                             drill::forkWithTheSameKeys,
                             drill::forkOfTheSource,
                             drill::backupOfTheSource,
-                            drill::expiredInSpare,
                             drill::cutOutput,
                             drill::interruptedRebuild,
                             drill::passingDamage));
@@ -134,32 +131,6 @@ final class GapDrill {
             RepairPlan plan = repairer.repair(files, backup);
             assertEquals(compressed && !hasManifest ? List.of(side.versions[5]) : List.of(), unconfirmed(plan));
             repairer.assertRepaired(files, side.versions);
-        }
-    }
-
-    /** The inputs of the merge are still there. Their puts are certain only if no later version is unknown. */
-    private void spares() {
-        boolean complete = run.either(dice);
-        side.put(1, BLOB_LENGTH);
-        side.seal();
-        side.delete(5);
-        long replaced = side.put(1, 10);
-        side.seal();
-        String later = side.newest(1).file();
-        SimulatedDirectory before = side.copy();
-        side.store().merge();
-        side.close();
-        String output = side.newest(7).file();
-        SimulatedDirectory files = side.copyWithout(output, DamagedFiles.hint(output));
-        Disks.deleteIf(!complete, before, later);
-        Disks.addData(before, files);
-        files.damage(output, new byte[0]);
-        RepairPlan plan = repairer.repair(files);
-        assertEquals(complete, unconfirmed(plan).isEmpty(), plan::toString);
-        try (Stave store = side.open(files)) {
-            assertEquals(side.versions[7], side.read(store, 7));
-            assertEquals(complete, side.read(store, 1) == replaced);
-            assertEquals(complete, side.read(store, 5) == 0);
         }
     }
 
@@ -342,30 +313,16 @@ final class GapDrill {
                         && side.newest(key).end() >= first.end())
                 .toArray();
         SimulatedDirectory files = side.copyWithout("MANIFEST", "MERGED", DamagedFiles.hint(first.file()));
-        files.damage(
-                first.file(),
-                Arrays.copyOf(Disks.read(files, first.file()), first.record().offset() + dice.of(0, 2)));
-        assertTrue(repairer.repair(files).hasLosses(), "a silent loss");
+        int offset = first.record().offset();
+        int dictionary = side.records(files, first.file()).get(0).length();
+        int kept = run.either(dice) ? 0 : 2;
+        files.damage(first.file(), Arrays.copyOf(Disks.read(files, first.file()), offset + kept));
+        RepairPlan plan = repairer.repair(files);
+        assertTrue(plan.hasLosses(), "a silent loss");
+        assertEquals(
+                List.of(new Damage.Range(offset, offset + (kept == 0 ? dictionary : kept))),
+                plan.damages().get(0).lost());
         repairer.assertRepaired(files, side.without(lost));
-    }
-
-    /** A put that has expired hides the older one like a tombstone, although it is newer than all that is lost. */
-    private void expiredInSpare() {
-        byte[] value = side.value(dice.of(10, BLOB_LENGTH));
-        side.put(5, value, WriteOptions.defaults().timeToLive(Duration.ofSeconds(1)));
-        side.versions[5] = 0;
-        side.seal();
-        SimulatedDirectory before = side.copy();
-        side.store().merge();
-        side.close();
-        String output = side.newest(7).file();
-        SimulatedDirectory files = side.copyWithout(DamagedFiles.hint(output));
-        Disks.list(before, ".seg").stream()
-                .filter(name -> !files.has(name))
-                .forEach(name -> Disks.copy(before, files, name));
-        side.newest(7).damageIn(files);
-        assertEquals(List.of(), unconfirmed(repairer.repair(files)));
-        repairer.assertRepaired(files, side.versions);
     }
 
     /** A segment that is marked as damaged, but intact, needs nothing from a backup. */
@@ -377,5 +334,60 @@ final class GapDrill {
         RepairPlan plan = repairer.repair(side.files, backup);
         assertTrue(plan.copies().isEmpty() && !plan.hasLosses(), plan::toString);
         repairer.assertRepaired(side.files, side.versions);
+    }
+
+    /** Nothing is left of the record, so only the key and the length in its hint show that it was another (I21). */
+    private void bareBackupOfFork() {
+        boolean otherKeys = run.either(dice);
+        side.close();
+        SimulatedDirectory backup;
+        try (SideStore fork = side.fork()) {
+            IntStream.range(0, KEYS).forEach(key -> fork.put(otherKeys ? key ^ 1 : key, otherKeys ? 100 : 99));
+            backup = fork.checkpoint();
+        }
+        Disks.delete(backup, "MANIFEST");
+        side.open();
+        side.putAll(100);
+        assertSuppliesNothing(backup);
+    }
+
+    /** Another store has written the same keys and lengths. The store's own backup is too old. */
+    private void unrelatedBackup() {
+        SimulatedDirectory own = side.checkpoint();
+        side.putAll(100);
+        try (SideStore other = new SideStore(run, dice, KEYS)) {
+            other.open();
+            other.putAll(100);
+            other.putAll(100);
+            assertSuppliesNothing(other.checkpoint(), own);
+        }
+    }
+
+    private void assertSuppliesNothing(SimulatedDirectory... backups) {
+        side.put(0, 10);
+        side.store().merge();
+        side.close();
+        Stored victim = side.newest(5);
+        for (boolean hasManifest : List.of(true, false)) {
+            SimulatedDirectory files = side.copy();
+            Disks.deleteIf(!hasManifest, files, "MANIFEST");
+            victim.destroyIn(files);
+            assertEquals(Set.of(victim.sequence()), repairer.repair(files, backups).losses().versions());
+            repairer.assertRepaired(files, side.without(5));
+        }
+    }
+
+    /** Without the MANIFEST and the hint, only the backup shows that the log went on behind the damage. */
+    private void seemingTornTail() {
+        side.reopen();
+        IntStream.range(0, 6).forEach(key -> side.put(key, 100));
+        SimulatedDirectory files = side.copyWithout("MANIFEST");
+        SimulatedDirectory backup = side.checkpoint();
+        side.close();
+        Stored victim = side.newest(2);
+        victim.damageIn(files);
+        RepairPlan plan = repairer.repair(files, backup);
+        assertEquals(List.of(victim.file()), plan.copies().stream().map(Copy::file).toList());
+        repairer.assertRepaired(files, side.versions);
     }
 }

@@ -32,6 +32,7 @@ import java.util.stream.Stream;
 final class Operator {
 
     private static final int DAMAGE_FOUND = 3;
+    private static final int USES = 5;
 
     private interface Task {
         void run() throws IOException;
@@ -53,6 +54,16 @@ final class Operator {
 
     /** Takes a checkpoint of the store, and then restores it, salvages it, or repairs the store from it. */
     static void useCheckpoint(Simulation run, Dice dice) {
+        useCheckpoint(run, dice.below(USES), dice);
+    }
+
+    /** The same for a store that has just been filled, with each use in turn. */
+    static void drill(Simulation run, Dice dice) {
+        IntStream.range(0, 10).forEach(i -> Operation.PUT.run(run, dice));
+        useCheckpoint(run, run.inTurn(USES, dice), dice);
+    }
+
+    private static void useCheckpoint(Simulation run, int use, Dice dice) {
         if (!run.mayUseRealFiles() || !run.repairs.quiesce(false)) {
             return;
         }
@@ -61,7 +72,7 @@ final class Operator {
         Dice own = dice.split();
         RealFiles.use(real -> {
             Operator operator = new Operator(run, real, own);
-            operator.check(() -> operator.useCheckpoint(real.copyOf(files, "store")));
+            operator.check(() -> operator.useCheckpoint(real.copyOf(files, "store"), use));
         });
     }
 
@@ -105,15 +116,16 @@ final class Operator {
         compare(store, repaired, key -> repaired[key] != null || run.history.current()[key] == null);
     }
 
-    private void useCheckpoint(Path store) throws IOException {
+    private void useCheckpoint(Path store, int use) throws IOException {
         Path checkpoint = real.path("checkpoint");
         try (Stave writer = Stave.open(store)) {
             writer.checkpoint(checkpoint, CheckpointOptions.defaults().link(false));
         }
-        switch (dice.below(4)) {
+        switch (use) {
             case 0 -> restore(checkpoint);
             case 1 -> salvage(checkpoint);
             case 2 -> repairFrom(checkpoint, store);
+            case 3 -> repairFromPreserved(checkpoint, store);
             default -> rebuildHints(store);
         }
     }
@@ -128,6 +140,9 @@ final class Operator {
         assertTrue(CommandResult.of("restore", checkpoint, restored).code() != 0, "a restore over a store");
         stave(0, "verify", restored);
         compare(restored, run.history.current(), key -> true);
+        Files.move(checkpoint.resolve("MANIFEST"), checkpoint.resolve("CHECKPOINT.tmp"));
+        CommandResult refusal = CommandResult.of("restore", checkpoint, real.path("third"));
+        assertTrue(refusal.err().contains("was interrupted"), refusal::toString);
     }
 
     private void salvage(Path checkpoint) throws IOException {
@@ -151,6 +166,16 @@ final class Operator {
             stave(0, "verify", store);
             compare(store, run.history.current(), key -> true);
         }
+    }
+
+    /** Only a checkpoint that an update has preserved still has the segments. */
+    private void repairFromPreserved(Path checkpoint, Path store) throws IOException {
+        Restore.asCheckpoint(checkpoint, real.path("preserved"), false);
+        Files.move(real.path("preserved"), checkpoint.resolve("before-repair-1"));
+        for (Path segment : list(checkpoint, ".seg")) {
+            Files.delete(segment);
+        }
+        repairFrom(checkpoint, store);
     }
 
     private void rebuildHints(Path store) throws IOException {

@@ -1,5 +1,8 @@
 package io.stave.simulation;
 
+import io.stave.engine.format.segment.SegmentHeader;
+import java.util.Arrays;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static io.stave.simulation.SideStore.SYNC;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -52,7 +55,7 @@ final class RebuildDrill {
                             drill::lostOwnSegments,
                             drill::inheritedBlob,
                             drill::copyOfLostRecord,
-                            drill::foreignSegment,
+                            drill::foreignSegment, drill::foreignOutput, drill::lostListedSegment, drill::cutBetweenRecords, drill::unfinishedOutput,
                             drill::lostHomeOfDrop,
                             drill::keepEachManifest,
                             drill::onlyDrops,
@@ -82,7 +85,9 @@ final class RebuildDrill {
             side.reopen();
         }
         side.close();
-        assertWarns(false, "missing", repairer.repair(side.copyWithout("MANIFEST")));
+        RepairPlan whole = repairer.repair(side.copyWithout("MANIFEST"));
+        assertWarns(false, "missing", whole);
+        assertWarns(false, "written by", whole);
         assertWarns(
                 !killed,
                 "the one before " + side.newest(2).file(),
@@ -142,6 +147,7 @@ final class RebuildDrill {
         side.open();
         side.put(0, 10);
         side.close();
+        assertWarns(true, "written by 2 stores", repairer.repair(side.copyWithout("MANIFEST", "MERGED")));
         String name = side.newest(0).file();
         SimulatedDirectory files = side.copyWithout("MANIFEST", name);
         assertWarns(true, "segments are missing: " + name, repairer.repair(files));
@@ -271,6 +277,7 @@ final class RebuildDrill {
             RepairPlan plan = repairer.repair(files);
             assertEquals(
                     List.of(name), plan.damages().stream().map(Damage::file).toList());
+            assertFalse(plan.hasLosses(), plan::toString);
             repairer.assertRepaired(files, side.versions);
         }
     }
@@ -280,7 +287,80 @@ final class RebuildDrill {
         side.putAll(10);
         side.kill();
         Disks.delete(side.files, "MANIFEST");
-        repairer.repair(side.files);
+        assertEquals(List.of(), repairer.repair(side.files).damages());
         repairer.assertRepaired(side.files, side.versions);
+    }
+
+    /** Its versions are old enough for an origin, but no store writes both before and after its origin. */
+    private void foreignOutput() {
+        side.putAll(10);
+        IntStream.range(0, 12).forEach(key -> side.put(key, BLOB_LENGTH)); // these use up file ids
+        side.reopen();
+        side.put(0, 10);
+        side.close();
+        SimulatedDirectory files = side.copyWithout("MANIFEST");
+        try (SideStore other = new SideStore(run, dice, KEYS)) {
+            other.open();
+            other.put(0, BLOB_LENGTH);
+            other.put(0, 10);
+            other.store().merge();
+            other.close();
+            Disks.copy(other.files, files, other.newest(0).file());
+        }
+        assertTrue(repairer.refusal(files).contains("files of the other store"));
+    }
+
+    /** MERGED lists it. It counts as missing only if no hint names its keys. */
+    private void lostListedSegment() {
+        side.putAll(10);
+        side.put(0, 10);
+        side.store().merge();
+        side.seal();
+        side.put(0, 10);
+        side.close();
+        String name = side.newest(1).file();
+        SimulatedDirectory zeroed = without(name);
+        zeroed.damage(name, new byte[200]);
+        for (SimulatedDirectory files : List.of(side.copyWithout("MANIFEST", name), without(name), zeroed)) {
+            boolean hinted = files.has(DamagedFiles.hint(name));
+            RepairPlan plan = repairer.repair(files);
+            assertWarns(true, "segments are missing: " + name, plan);
+            assertEquals(hinted ? 0 : 1, plan.rebuild().missingSegments());
+            assertEquals(hinted ? KEYS - 1 : 0, plan.losses().keys());
+        }
+    }
+
+    /** Only the link in the next segment has its length. */
+    private void cutBetweenRecords() {
+        side.putAll(300);
+        side.close();
+        Stored first = side.newest(15);
+        SimulatedDirectory files = side.copyWithout("MANIFEST", DamagedFiles.hint(first.file()));
+        byte[] whole = Disks.read(files, first.file());
+        files.damage(first.file(), Arrays.copyOf(whole, first.record().offset()));
+        long length = Disks.manifest(side.files).segment(first.segmentId()).orElseThrow().length();
+        assertEquals(
+                List.of(new Damage.Range(first.record().offset(), length)),
+                repairer.repair(files).damages().stream().flatMap(damage -> damage.lost().stream()).toList());
+    }
+
+    /** It is set aside. A warning is due only if it has bytes of which none can be read. */
+    private void unfinishedOutput() {
+        side.putAll(10);
+        side.put(0, 10);
+        side.seal();
+        SimulatedDirectory before = side.copyWithout("MANIFEST");
+        side.store().merge();
+        side.close();
+        Stored copy = side.newest(5);
+        for (int length : List.of(SegmentHeader.LENGTH, SegmentHeader.LENGTH + 10, copy.end())) {
+            SimulatedDirectory files = Disks.copy(before);
+            files.damage(copy.file(), Arrays.copyOf(Disks.read(side.files, copy.file()), length));
+            Rebuild rebuild = repairer.repair(files).rebuild();
+            String why = length == copy.end() ? "older segments have all its records" : "it has no intact records";
+            assertTrue(rebuild.leftovers().contains(new Rebuild.Leftover(copy.file(), why)), rebuild::toString);
+            assertEquals(length == SegmentHeader.LENGTH + 10, rebuild.unreadable().contains(copy.file()));
+            repairer.assertRepaired(files, side.versions);
+        }
     }
 }

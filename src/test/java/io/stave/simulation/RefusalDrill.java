@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import io.stave.Snapshot;
 import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static io.stave.simulation.SideStore.SYNC;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -62,7 +63,7 @@ final class RefusalDrill {
                     drill::swapSegment,
                     drill::copyCheckpointOver,
                     drill::addLaterSegment,
-                    drill::putBackManifest,
+                    drill::putBackManifest, drill::hideDrop,
                     drill::loseSyncedBytes,
                     drill::hideMergedDelete,
                     drill::hideMergeWithoutOutput,
@@ -254,6 +255,23 @@ final class RefusalDrill {
             assertEquals("MANIFEST", refusal(fork.files).file());
             String reason = new Repairer(run, side).repair(fork.files).rebuild().reason();
             assertTrue(reason.contains("older than the versions"), reason);
+        }
+    }
+
+    /** The only write since the MANIFEST that is put back is a drop, which has started a segment. */
+    private void hideDrop() {
+        try (SideStore fork = side.fork()) {
+            fork.put(2, 10);
+            fork.seal();
+            SimulatedDirectory earlier = fork.copy();
+            try (Snapshot unused = fork.store().snapshot()) {
+                fork.drop(0, KEYS);
+                fork.store().sync();
+                fork.kill();
+            }
+            Disks.addData(earlier, fork.files);
+            Disks.copy(earlier, fork.files, "MANIFEST");
+            assertEquals("MANIFEST", refusal(fork.files).file());
         }
     }
 }

@@ -53,7 +53,7 @@ final class RestoreDrill {
             run.ledger.make(
                     Check.GENERATION,
                     run.inTurn(
-                            dice, drill::replaceAllMeanwhile, drill::interrupt, drill::loseFile, drill::refuseStore));
+                            dice, drill::replaceAllMeanwhile, drill::interrupt, drill::loseFile, drill::reportDamage, drill::refuseStore));
         }
     }
 
@@ -212,5 +212,14 @@ final class RestoreDrill {
         assertEquals(List.of(), process.held());
         side.open();
         side.check();
+    }
+
+    /** The store learns of the damage that its own backup has found. */
+    private void reportDamage() {
+        side.seal();
+        String name = run.either(dice) ? side.newest(1).blob() : side.newest(5).file();
+        side.files.flip(name, name.endsWith(".blob") ? BLOB_LENGTH : side.newest(5).end() - 1);
+        assertThrows(BackupException.class, () -> backUp(false, QUIET));
+        assertTrue(side.store().health().describe().contains(name));
     }
 }

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 record Scenario(long seed, Configuration configuration, Set<Operation> operations, List<Step> steps, boolean whole) {
 
     /** The other runs are drills, which are much shorter. */
-    private static final int RUNS_PER_FULL_RUN = 9;
+    private static final int RUNS_PER_FULL_RUN = 12;
 
     private static final int FOCUSED_OPERATIONS = 4;
 
@@ -134,7 +134,7 @@ record Scenario(long seed, Configuration configuration, Set<Operation> operation
 
     static Scenario parse(String text) {
         if (!text.matches("-?\\d{1,18}(:(\\d{1,9}(,\\d{1,9})*+)?)?")) {
-            throw new IllegalArgumentException("expected SEED or SEED:STEP,STEP, such as 9:2,11, got '" + text + "'");
+            throw new IllegalArgumentException("expected SEED or SEED:STEP,STEP, such as 12:2,11, got '" + text + "'");
         }
         String[] numbers = text.split("[:,]");
         Scenario whole = of(Long.parseLong(numbers[0]));

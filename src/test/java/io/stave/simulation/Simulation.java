@@ -41,7 +41,7 @@ final class Simulation {
     private static final long MAX_DISK_BYTES = 16 << 20;
 
     private static final int MAX_REAL_COPIES = 4;
-    private static final int MAX_COMBINATIONS = 12;
+    private static final int MAX_COMBINATIONS = 20;
 
     final Configuration configuration;
     final VirtualScheduler scheduler;

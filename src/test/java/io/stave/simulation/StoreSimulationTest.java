@@ -21,7 +21,7 @@ class StoreSimulationTest {
     /** CI derives this from the commit, so that it keeps trying new runs. */
     static final long FRESH_SEED = Long.getLong("stave.simulation.seed", FIRST_SEED + 500);
 
-    private static final int RUNS = System.getProperty("proof") == null ? 324 : 3240;
+    private static final int RUNS = System.getProperty("proof") == null ? 400 : 4000;
 
     /** Each of these is reached by at least a fifth of the runs that are not drills. */
     private static final Set<Milestone> COMMON = EnumSet.of(
@@ -57,20 +57,20 @@ class StoreSimulationTest {
 
     @Test
     void textOfAScenarioNamesItsSteps() {
-        Scenario whole = Scenario.of(9);
+        Scenario whole = Scenario.of(12);
         Scenario part = whole.with(List.of(whole.steps().get(2), whole.steps().get(11)));
-        assertEquals("9:2,11", part.toString());
-        assertEquals(part, Scenario.parse("9:2,11"));
-        assertEquals(whole, Scenario.parse("9"));
-        assertEquals(whole.with(List.of()), Scenario.parse("9:"));
-        for (String text : List.of("", "12x", "9:abc", "9:2-5", "9:9999")) {
+        assertEquals("12:2,11", part.toString());
+        assertEquals(part, Scenario.parse("12:2,11"));
+        assertEquals(whole, Scenario.parse("12"));
+        assertEquals(whole.with(List.of()), Scenario.parse("12:"));
+        for (String text : List.of("", "12x", "12:abc", "12:2-5", "12:9999")) {
             assertThrowsExactly(IllegalArgumentException.class, () -> Scenario.parse(text), text);
         }
     }
 
     @Test
     void failureShrinksToTheStepsThatItNeeds() {
-        Scenario whole = Scenario.of(9);
+        Scenario whole = Scenario.of(12);
         List<Scenario.Step> needed = List.of(whole.steps().get(2), whole.steps().get(11));
         assertEquals(
                 needed,

@@ -1,5 +1,8 @@
 package io.stave.simulation;
 
+import io.stave.engine.repair.Damage;
+import io.stave.WriteOptions;
+import io.stave.engine.format.manifest.History;
 import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -48,7 +51,7 @@ final class SupplyDrill {
                             drill::dropFromManifestOfBackup,
                             drill::recordsOfLog,
                             drill::logFromCopy,
-                            drill::rolledBack,
+                            drill::rolledBack, drill::rolledBackWithoutHistory, drill::expiringBlob, drill::logStays,
                             drill::staleManifest,
                             drill::twoLosses,
                             drill::droppedBlob,
@@ -308,7 +311,7 @@ final class SupplyDrill {
         side.close();
         Stored victim = side.newest(5);
         SimulatedDirectory files = side.copy();
-        IntStream.range(victim.record().offset(), victim.end()).forEach(offset -> files.flip(victim.file(), offset));
+        victim.destroyIn(files);
         Disks.delete(files, "MANIFEST");
         Disks.deleteIf(run.either(dice), files, DamagedFiles.hint(victim.file()));
         RepairPlan plan = repairer.repair(files, backup);
@@ -332,5 +335,62 @@ final class SupplyDrill {
         Disks.delete(files, "MANIFEST", "MERGED", DamagedFiles.hint(victim.file()));
         assertFalse(repairer.repair(files, backup).hasLosses());
         repairer.assertRepaired(files, side.versions);
+    }
+
+    /** A backup of release 0.8 has none. A header of the same name shows the fork, or else a version that both use. */
+    private void rolledBackWithoutHistory() {
+        boolean sameNames = run.either(dice);
+        if (!sameNames) { // without MERGED, such a segment would count as merged
+            side.put(0, 10);
+            side.store().merge();
+        }
+        side.close();
+        SimulatedDirectory backup;
+        try (SideStore fork = side.fork()) {
+            fork.put(0, sameNames ? 10 : BLOB_LENGTH); // a blob takes the id before its segment's
+            fork.putAll(300);
+            backup = fork.checkpoint();
+        }
+        Disks.editManifest(backup, manifest -> manifest.withHistory(History.NONE));
+        side.open();
+        side.put(0, 10);
+        side.close();
+        SimulatedDirectory files = side.copyWithout("MANIFEST");
+        assertEquals(List.of(), repairer.repair(files, backup).copies());
+        repairer.assertRepaired(files, side.versions);
+    }
+
+    /** Its damage is a loss until it expires. The repair keeps the file, and records the loss (I20). */
+    private void expiringBlob() {
+        long version = side.put(0, side.value(BLOB_LENGTH), WriteOptions.defaults().timeToLive(Duration.ofHours(1)));
+        side.close();
+        String blob = side.newest(0).blob();
+        side.files.flip(blob, BLOB_LENGTH);
+        SimulatedDirectory files = side.copy();
+        assertEquals(Set.of(version), repairer.repair(files).losses().versions());
+        assertTrue(files.subdirectory("quarantine").has(blob));
+        assertTrue(Disks.manifest(files).lastLoss() > 0);
+        run.scheduler.shiftClock(Duration.ofHours(2).toMillis());
+        assertTrue(repairer.dryRun(side.files).isEmpty());
+    }
+
+    /** An intact log is rewritten only if it has drops, and tombstones may be lost. */
+    private void logStays() {
+        boolean hasDrop = run.either(dice);
+        side.drop(0, 1);
+        run.idle(Duration.ofSeconds(1));
+        side.seal();
+        side.put(1, 10);
+        if (hasDrop) {
+            side.drop(2, 3);
+        }
+        side.store().sync();
+        side.kill();
+        Stored victim = side.newest(20);
+        SimulatedDirectory files = side.copy();
+        victim.damageIn(files);
+        Disks.deleteIf(!hasDrop, files, DamagedFiles.hint(victim.file()));
+        assertEquals(List.of(victim.file()), repairer.repair(files).damages().stream().map(Damage::file).toList());
+        repairer.assertRepaired(files, side.without(20));
     }
 }

@@ -60,6 +60,7 @@ final class TornLogDrill {
                 run.ledger.make(Check.EXACT_RECOVERY, new TornLogDrill(run, dice, side)::damage);
             }
             run.ledger.make(Check.EXACT_REPAIR, new TornLogDrill(run, dice, side)::loseSegment);
+            run.ledger.make(Check.EXACT_REPAIR, new TornLogDrill(run, dice, side)::damageHeader);
         }
     }
 
@@ -124,6 +125,32 @@ final class TornLogDrill {
         assertThrows(CorruptionException.class, () -> side.open(log.files).close());
         Repairer repairer = new Repairer(run, side);
         assertTrue(repairer.repair(log.files).hasLosses(), "the loss is not reported");
+        repairer.assertRepaired(log.files, expected);
+    }
+
+    /** That loses no record, unless the link is lost too, and no fsync shows that the log has reached the segment. */
+    private void damageHeader() {
+        DamagedFiles log = new DamagedFiles(run, dice, side, side.files);
+        List<Stored> records = log.all()
+                .filter(record -> !log.listed(record.file()).isSealed())
+                .toList();
+        String name = dice.among(records).file();
+        Stored first = log.segments.get(name).get(0);
+        boolean losesLink = run.either(dice) && first.sequence() == 0 && first.kind() != RecordKind.SYNC_MARKER;
+        boolean synced = records.stream()
+                .filter(record -> record.file().compareTo(name) >= 0)
+                .anyMatch(later -> later.kind() == RecordKind.SYNC_MARKER
+                        || log.listed(later.file()).length() > 0);
+        Predicate<Stored> isGone = record -> losesLink && !synced && record.file().compareTo(name) >= 0;
+        long[] expected = new ExpectedRepair(log, KEYS, isGone, Set.of()).versions;
+        run.log("damage the header of " + name + (losesLink ? ", and its link" : ""));
+        log.files.flip(name, 20);
+        if (losesLink) {
+            first.damageIn(log.files);
+        }
+        Repairer repairer = new Repairer(run, side);
+        RepairPlan plan = repairer.repair(log.files);
+        assertTrue(losesLink || !plan.hasLosses(), plan::toString);
         repairer.assertRepaired(log.files, expected);
     }
 

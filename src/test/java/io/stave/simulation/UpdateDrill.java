@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
@@ -76,7 +77,7 @@ final class UpdateDrill {
                             drill::loseManifest,
                             drill::queue,
                             drill::expiredBlob,
-                            drill::preserveTwice,
+                            drill::preserveTwice, drill::followRebuild, drill::expireWhileClosed,
                             drill::knowDamage,
                             drill::loseBlob,
                             drill::startDuringLoad,
@@ -382,5 +383,28 @@ final class UpdateDrill {
         ProcessDirectory process = run.host.access(files);
         process.beforeSegmentSync = () -> Disks.list(files, ".seg.tmp").forEach(name -> files.flip(name, 200));
         return process;
+    }
+
+    /** A rebuild that has kept all files needs no preserved checkpoint, but new hints. */
+    private void followRebuild() {
+        side.close();
+        Disks.delete(side.files, "MANIFEST");
+        new Repairer(run, side).repair(side.files);
+        side.open();
+        assertNull(update(QUICK).preserved());
+        assertEquals(Disks.list(side.files, ".hint"), Disks.list(target, ".hint"));
+        Disks.list(target, ".hint").forEach(name -> assertArrayEquals(Disks.read(side.files, name), Disks.read(target, name), name));
+    }
+
+    /** The file of the expired blob is gone, but the open has its key until the first sweep. */
+    private void expireWhileClosed() {
+        side.put(1, side.value(600), WriteOptions.defaults().timeToLive(Duration.ofMinutes(1)));
+        side.close();
+        Disks.delete(side.files, side.newest(1).blob());
+        side.versions[1] = 0;
+        side.open();
+        run.scheduler.shiftClock(Duration.ofMinutes(2).toMillis());
+        update(QUICK);
+        side.assertHolds(target, side.versions);
     }
 }

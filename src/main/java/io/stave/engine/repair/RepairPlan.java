@@ -223,7 +223,7 @@ public record RepairPlan(
 
     /**
      * Restricts the plan to segments that a later MANIFEST still lists in the same state. A segment that was merged or
-     * sealed in the meantime only appeared to be damaged.
+     * sealed in the meantime only appeared to be damaged, and one that was added only appeared to be a spare.
      */
     RepairPlan stillListedBy(Manifest later) {
         List<Damage> listed = damages.stream()
@@ -236,8 +236,11 @@ public record RepairPlan(
         List<Damage> confirmed = listed.stream()
                 .filter(damage -> !damage.isDependent() && (unsealed || !damage.isCollateral()))
                 .toList();
-        Stream<Damage> dependents = damages.stream().filter(damage -> damage.isDependent() && !confirmed.isEmpty());
+        Stream<Damage> dependents = damages.stream()
+                .filter(damage -> damage.isDependent() && !confirmed.isEmpty())
+                .filter(damage -> !damage.isSupplier() || later.segment(damage.segment().id()).isEmpty());
         List<Damage> all = Stream.concat(confirmed.stream(), dependents).toList();
+        List<String> files = all.stream().map(Damage::file).toList();
         return new RepairPlan(
                 manifest,
                 all,
@@ -247,12 +250,9 @@ public record RepairPlan(
                 tables,
                 drops,
                 null,
-                confirmed.isEmpty() ? List.of() : unconfirmed,
+                unconfirmed.stream().filter(put -> files.contains(put.file())).toList(),
                 losses,
-                all.stream()
-                        .map(Damage::file)
-                        .filter(mayHaveHeldDrops::contains)
-                        .toList(),
+files.stream().filter(mayHaveHeldDrops::contains).toList(),
                 copies);
     }
 
