@@ -259,9 +259,20 @@ final class Promises {
         }
     }
 
+    /** After a long load, paced merges may need more time. They get it only while the store shrinks. */
+    private void awaitMerges() {
+        Stats before;
+        Stats after = run.store().peekStats();
+        do {
+            before = after;
+            run.idle(Duration.ofSeconds(3));
+            after = run.store().peekStats();
+        } while (after.space().diskBytes() < before.space().diskBytes());
+    }
+
     private void checkIdleStore(Dice dice) {
         run.history.durableUpTo(run.history.lastVersion());
-        run.idle(Duration.ofSeconds(3));
+        awaitMerges();
         // On a slow disk, the image may still be saved after the last merge.
         for (int i = 0; i < 20 && !Disks.list(run.host.copy(), ".table.tmp").isEmpty(); i++) {
             run.idle(Duration.ofSeconds(1));
