@@ -142,7 +142,8 @@ final class Operator {
         compare(restored, run.history.current(), key -> true);
         Files.move(checkpoint.resolve("MANIFEST"), checkpoint.resolve("CHECKPOINT.tmp"));
         CommandResult refusal = CommandResult.of("restore", checkpoint, real.path("third"));
-        assertTrue(refusal.err().contains("was interrupted"), refusal::toString);
+        String reason = list(checkpoint, ".seg").isEmpty() ? "is not a store" : "was interrupted";
+        assertTrue(refusal.err().contains(reason), refusal::toString);
     }
 
     private void salvage(Path checkpoint) throws IOException {
