@@ -2,8 +2,10 @@ package io.stave.mutation;
 
 import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.stave.engine.support.TestProperties;
 import io.stave.mutation.MutantSimulation.Outcome;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,6 +20,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,10 +40,10 @@ import org.pitest.mutationtest.engine.MutationDetails;
  */
 class RandomMutantsCampaign {
 
-    private static final int COUNT = Integer.getInteger("stave.mutants.count", 100);
-    private static final int CPU_SECONDS = Integer.getInteger("stave.mutants.seconds", 100);
-    private static final int JOBS =
-            Integer.getInteger("stave.mutants.jobs", Runtime.getRuntime().availableProcessors());
+    private static final int COUNT = (int) TestProperties.number("stave.mutants.count", 100);
+    private static final int CPU_SECONDS = (int) TestProperties.number("stave.mutants.seconds", 100);
+    private static final int JOBS = (int)
+            TestProperties.number("stave.mutants.jobs", Runtime.getRuntime().availableProcessors());
 
     private static final int RUNS_ALONE = 20;
     private static final int MAX_GROUP = 12;
@@ -52,7 +55,10 @@ class RandomMutantsCampaign {
     /** In the journal, the name of the end of the seeds. */
     private static final String END = "end";
 
-    private final long seed = Long.getLong("stave.crash.seed", new Random().nextInt(1_000_000));
+    /** In the journal, the name of what its outcomes depend on. */
+    private static final String SETUP = "setup";
+
+    private final long seed = TestProperties.seed(new Random().nextInt(1_000_000));
     private final long firstRun = seed << 20;
     private final Path journal = Path.of("target", "random-mutants-" + seed + ".tsv");
     private final RandomMutants mutants = new RandomMutants();
@@ -69,6 +75,26 @@ class RandomMutantsCampaign {
                     .map(line -> line.split("\t", 2))
                     .forEach(fields -> outcomes.put(fields[0], fields[1]));
         }
+        String setup = CPU_SECONDS + " CPU-seconds, sources " + Long.toHexString(checksumOfSources());
+        if (outcomes.isEmpty()) {
+            record(SETUP, setup);
+        }
+        assertEquals(
+                setup,
+                outcomes.get(SETUP),
+                "the code or the time limit has changed. Delete " + journal + ", or use another seed");
+    }
+
+    private static long checksumOfSources() throws IOException {
+        CRC32C checksum = new CRC32C();
+        for (String root : List.of("src/main/java", "src/test/java")) {
+            try (Stream<Path> files = Files.walk(Path.of(root))) {
+                for (Path file : files.filter(Files::isRegularFile).sorted().toList()) {
+                    checksum.update(Files.readAllBytes(file));
+                }
+            }
+        }
+        return checksum.getValue();
     }
 
     @Test

@@ -1,6 +1,5 @@
 package io.stave.simulation;
 
-import io.stave.engine.format.manifest.ListedSegment;
 import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -19,6 +18,7 @@ import io.stave.StoreIOException;
 import io.stave.WriteOptions;
 import io.stave.engine.StoreInternals;
 import io.stave.engine.backup.SimulatedRestore;
+import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Fault;
 import io.stave.engine.io.SimulatedDirectory;
@@ -116,8 +116,12 @@ final class CheckpointDrill {
         assertEquals(side.liveBlobs(target).size(), report.blobs(), side.drops ? report.blobs() : 0);
         assertNull(report.preserved());
         assertEquals(
-                Disks.manifest(target).segments().stream().mapToLong(ListedSegment::length).sum()
-                        + Disks.list(target, ".blob").stream().mapToLong(name -> Disks.read(target, name).length).sum(),
+                Disks.manifest(target).segments().stream()
+                                .mapToLong(ListedSegment::length)
+                                .sum()
+                        + Disks.list(target, ".blob").stream()
+                                .mapToLong(name -> Disks.read(target, name).length)
+                                .sum(),
                 report.bytes());
         assertFalse(
                 report.duration().isNegative() || report.duration().toMillis() > run.millis() - began + 1,

@@ -1,6 +1,5 @@
 package io.stave.simulation;
 
-import java.util.stream.IntStream;
 import io.stave.engine.format.blob.BlobNames;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
@@ -22,6 +21,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** A copy of a {@link SideStore} or of its checkpoint, and exactly which of its records have been destroyed. */

@@ -38,7 +38,13 @@ final class DropDrill {
             side.putAll(VALUE_LENGTH);
             side.seal();
             run.ledger.make(
-                    Check.DROP_COST, run.inTurn(dice, drill::dropMost, drill::dropUnderSnapshot, drill::delayGarbage));
+                    Check.DROP_COST,
+                    run.inTurn(
+                            dice,
+                            drill::dropMost,
+                            drill::dropUnderSnapshot,
+                            drill::delayGarbage,
+                            drill::dropLongRanges));
             side.check();
             side.reopen();
             side.check();
@@ -111,5 +117,16 @@ final class DropDrill {
             int waiting = side.store().stats().unfinishedDrops();
             assertTrue(waiting <= 6, () -> waiting + " drops keep their segments from merges");
         }
+    }
+
+    /** The store remembers the last drops, but only up to a total length. */
+    private void dropLongRanges() {
+        for (int key = 0; key < 20; key++) {
+            byte[] prefix = side.keys.key(key);
+            side.store().dropRange(prefix, Arrays.copyOf(prefix, 30_000));
+            side.versions[key] = 0;
+        }
+        run.idle(Duration.ofSeconds(90));
+        assertEquals(0, side.store().stats().unfinishedDrops());
     }
 }

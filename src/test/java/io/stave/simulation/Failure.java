@@ -4,6 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A run that has failed. */
@@ -53,10 +55,23 @@ record Failure(Scenario scenario, Simulation.Result result) {
         return smallest;
     }
 
+    /** The lines of a drill that have led to the failure. They show the faults, which its log may lack. */
+    private String place() {
+        return Stream.iterate(result.failure(), Objects::nonNull, Throwable::getCause)
+                .flatMap(cause -> Stream.of(cause.getStackTrace()))
+                .filter(frame -> String.valueOf(frame.getFileName()).endsWith("Drill.java"))
+                .filter(frame -> !frame.getMethodName().equals("run"))
+                .map(frame -> "\nIn " + frame.getMethodName() + " (" + frame.getFileName() + ":" + frame.getLineNumber()
+                        + ")")
+                .distinct()
+                .collect(Collectors.joining());
+    }
+
     AssertionError toError() {
         List<String> log = result.log();
         return new AssertionError(
-                result.failure() + "\nRepeat with: mvn verify -Dcampaign=StoreSimulationReplay -Dstave.simulation="
+                result.failure() + place()
+                        + "\nRepeat with: mvn verify -Dcampaign=StoreSimulationReplay -Dstave.simulation="
                         + scenario + "\n" + scenario.configuration() + "\n"
                         + (log.size() > MAX_LINES
                                 ? "(the last " + MAX_LINES + " lines; that command prints all)\n"

@@ -1,6 +1,5 @@
 package io.stave.simulation;
 
-import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -8,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.Compression;
 import io.stave.Stave;
 import io.stave.StoreIOException;
-import io.stave.WriteOptions;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.repair.Copy;
 import io.stave.engine.repair.Damage;
@@ -16,15 +14,12 @@ import io.stave.engine.repair.KeyRecord;
 import io.stave.engine.repair.RepairPlan;
 import io.stave.simulation.DamagedFiles.Stored;
 import java.io.UncheckedIOException;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/**
- * No hint names the lost records. A repair fills the gap from backups, and knows which values are certain.
- */
+/** No hint names the lost records. A repair fills the gap from backups, and knows which values are certain. */
 final class GapDrill {
 
     private static final int KEYS = 30;
@@ -52,7 +47,10 @@ final class GapDrill {
                             dice,
                             drill::gapInTheLog,
                             drill::olderBackup,
-                            drill::bareBackup, drill::bareBackupOfFork, drill::unrelatedBackup, drill::seemingTornTail,
+                            drill::bareBackup,
+                            drill::bareBackupOfFork,
+                            drill::unrelatedBackup,
+                            drill::seemingTornTail,
                             drill::tornTail,
                             drill::forkAfterMerge,
                             drill::destroyedSegment,
@@ -372,7 +370,9 @@ final class GapDrill {
             SimulatedDirectory files = side.copy();
             Disks.deleteIf(!hasManifest, files, "MANIFEST");
             victim.destroyIn(files);
-            assertEquals(Set.of(victim.sequence()), repairer.repair(files, backups).losses().versions());
+            assertEquals(
+                    Set.of(victim.sequence()),
+                    repairer.repair(files, backups).losses().versions());
             repairer.assertRepaired(files, side.without(5));
         }
     }
@@ -387,7 +387,8 @@ final class GapDrill {
         Stored victim = side.newest(2);
         victim.damageIn(files);
         RepairPlan plan = repairer.repair(files, backup);
-        assertEquals(List.of(victim.file()), plan.copies().stream().map(Copy::file).toList());
+        assertEquals(
+                List.of(victim.file()), plan.copies().stream().map(Copy::file).toList());
         repairer.assertRepaired(files, side.versions);
     }
 }

@@ -222,6 +222,12 @@ final class LeftoverDrill {
         side.process().refusesToDelete = name -> name.endsWith(".seg");
         merge();
         run.assertWarned("could not be deleted");
+        if (run.either(dice)) { // nor may that of the next process, which cannot delete it either
+            side.kill();
+            side.atOpen = process -> process.refusesToDelete = name -> name.endsWith(".seg");
+            side.open();
+            side.atOpen = process -> {};
+        }
         side.reopen();
         assertEquals(List.of(), side.store().health().problems());
         side.close();

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.Batch;
 import io.stave.Changes;
 import io.stave.Durability;
 import io.stave.ReadOnlyStave;
@@ -29,6 +30,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
@@ -62,6 +64,7 @@ final class LogDrill implements StoreListener {
                             drill::endEarly,
                             drill::syncInTime,
                             drill::undo,
+                            drill::refuseBesideFailure,
                             drill::failSeals,
                             drill::loseFile,
                             drill::useUpVersions,
@@ -320,5 +323,27 @@ final class LogDrill implements StoreListener {
             run.idle(Duration.ofMillis(100));
             side.put(0, 1);
         });
+    }
+
+    /** A condition that has seen a pending write is evaluated again if that write fails. */
+    private void refuseBesideFailure() {
+        Stave store = openWithLongSegments();
+        long version = side.put(0, 10);
+        run.idle(Duration.ofSeconds(2));
+        AtomicBoolean delayed = new AtomicBoolean();
+        side.process().refusesToWrite = name -> {
+            if (!delayed.getAndSet(true)) {
+                run.idle(Duration.ofMillis(200));
+                side.files.failAt(1, Fault.EIO.on(Fault.Call.WRITE));
+            }
+            return false;
+        };
+        CompletableFuture<?> failing =
+                run.scheduler.start(() -> assertThrows(StoreIOException.class, () -> side.put(0, 10)));
+        run.idle(Duration.ofMillis(100));
+        assertTrue(store.apply(new Batch().require(side.keys.key(0), version).delete(side.keys.key(1)))
+                .applied());
+        Simulation.join(failing);
+        side.check();
     }
 }

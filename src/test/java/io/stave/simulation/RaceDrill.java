@@ -1,20 +1,14 @@
 package io.stave.simulation;
 
-import io.stave.engine.repair.RepairPlan;
-import java.util.Set;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.stave.Snapshot;
-import io.stave.engine.backup.RunningStore;
 import io.stave.engine.repair.Damage;
-import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.repair.RepairPlan;
 import io.stave.simulation.DamagedFiles.Stored;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -43,7 +37,14 @@ final class RaceDrill {
             side.open();
             side.putAll(300);
             side.seal();
-            run.ledger.make(Check.GENERATION, run.inTurn(dice, drill::replaceBlobs, drill::mergeInputs, drill::finishDrop, drill::mergeDuringDryRun));
+            run.ledger.make(
+                    Check.GENERATION,
+                    run.inTurn(
+                            dice,
+                            drill::replaceBlobs,
+                            drill::mergeInputs,
+                            drill::finishDrop,
+                            drill::mergeDuringDryRun));
         }
     }
 
@@ -85,7 +86,10 @@ final class RaceDrill {
 
     /** The log ends a drop without tombstones, because a merge has removed puts that the backup holds (I18). */
     private void finishDrop() {
-        List<Long> inputs = IntStream.range(0, KEYS).mapToObj(key -> side.newest(key).segmentId()).distinct().toList();
+        List<Long> inputs = IntStream.range(0, KEYS)
+                .mapToObj(key -> side.newest(key).segmentId())
+                .distinct()
+                .toList();
         try (Snapshot snapshot = side.store().snapshot()) {
             side.drop(0, KEYS - 1);
             run.idle(SETTLE);
@@ -121,8 +125,11 @@ final class RaceDrill {
             }
         };
         RepairPlan plan = new Repairer(run, side).dryRun(other);
-        assertEquals(damaged ? List.of(victim.file()) : List.of(), plan.damages().stream().map(Damage::file).toList());
-        assertEquals(damaged ? Set.of(victim.sequence()) : Set.of(), plan.losses().versions());
+        assertEquals(
+                damaged ? List.of(victim.file()) : List.of(),
+                plan.damages().stream().map(Damage::file).toList());
+        assertEquals(
+                damaged ? Set.of(victim.sequence()) : Set.of(), plan.losses().versions());
         assertEquals(List.of(), plan.unconfirmed());
     }
 }

@@ -1,17 +1,16 @@
 package io.stave.simulation;
 
-import io.stave.engine.format.segment.SegmentHeader;
-import java.util.Arrays;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static io.stave.simulation.SideStore.SYNC;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Compression;
 import io.stave.Snapshot;
 import io.stave.engine.format.segment.RecordKind;
+import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.repair.Damage;
 import io.stave.engine.repair.Rebuild;
@@ -19,6 +18,7 @@ import io.stave.engine.repair.RepairPlan;
 import io.stave.simulation.DamagedFiles.Stored;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -55,7 +55,11 @@ final class RebuildDrill {
                             drill::lostOwnSegments,
                             drill::inheritedBlob,
                             drill::copyOfLostRecord,
-                            drill::foreignSegment, drill::foreignOutput, drill::lostListedSegment, drill::cutBetweenRecords, drill::unfinishedOutput,
+                            drill::foreignSegment,
+                            drill::foreignOutput,
+                            drill::lostListedSegment,
+                            drill::cutBetweenRecords,
+                            drill::unfinishedOutput,
                             drill::lostHomeOfDrop,
                             drill::keepEachManifest,
                             drill::onlyDrops,
@@ -338,10 +342,15 @@ final class RebuildDrill {
         SimulatedDirectory files = side.copyWithout("MANIFEST", DamagedFiles.hint(first.file()));
         byte[] whole = Disks.read(files, first.file());
         files.damage(first.file(), Arrays.copyOf(whole, first.record().offset()));
-        long length = Disks.manifest(side.files).segment(first.segmentId()).orElseThrow().length();
+        long length = Disks.manifest(side.files)
+                .segment(first.segmentId())
+                .orElseThrow()
+                .length();
         assertEquals(
                 List.of(new Damage.Range(first.record().offset(), length)),
-                repairer.repair(files).damages().stream().flatMap(damage -> damage.lost().stream()).toList());
+                repairer.repair(files).damages().stream()
+                        .flatMap(damage -> damage.lost().stream())
+                        .toList());
     }
 
     /** It is set aside. A warning is due only if it has bytes of which none can be read. */
@@ -359,7 +368,8 @@ final class RebuildDrill {
             Rebuild rebuild = repairer.repair(files).rebuild();
             String why = length == copy.end() ? "older segments have all its records" : "it has no intact records";
             assertTrue(rebuild.leftovers().contains(new Rebuild.Leftover(copy.file(), why)), rebuild::toString);
-            assertEquals(length == SegmentHeader.LENGTH + 10, rebuild.unreadable().contains(copy.file()));
+            assertEquals(
+                    length == SegmentHeader.LENGTH + 10, rebuild.unreadable().contains(copy.file()));
             repairer.assertRepaired(files, side.versions);
         }
     }

@@ -1,6 +1,5 @@
 package io.stave.simulation;
 
-import io.stave.Snapshot;
 import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static io.stave.simulation.SideStore.SYNC;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -10,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.Batch;
 import io.stave.CorruptionException;
 import io.stave.SegmentStats;
+import io.stave.Snapshot;
 import io.stave.Stave;
 import io.stave.engine.StoreInternals;
 import io.stave.engine.backup.SimulatedRestore;
@@ -63,7 +63,8 @@ final class RefusalDrill {
                     drill::swapSegment,
                     drill::copyCheckpointOver,
                     drill::addLaterSegment,
-                    drill::putBackManifest, drill::hideDrop,
+                    drill::putBackManifest,
+                    drill::hideDrop,
                     drill::loseSyncedBytes,
                     drill::hideMergedDelete,
                     drill::hideMergeWithoutOutput,

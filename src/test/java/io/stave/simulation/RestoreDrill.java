@@ -53,7 +53,12 @@ final class RestoreDrill {
             run.ledger.make(
                     Check.GENERATION,
                     run.inTurn(
-                            dice, drill::replaceAllMeanwhile, drill::interrupt, drill::loseFile, drill::reportDamage, drill::refuseStore));
+                            dice,
+                            drill::replaceAllMeanwhile,
+                            drill::interrupt,
+                            drill::loseFile,
+                            drill::reportDamage,
+                            drill::refuseStore));
         }
     }
 
@@ -218,7 +223,8 @@ final class RestoreDrill {
     private void reportDamage() {
         side.seal();
         String name = run.either(dice) ? side.newest(1).blob() : side.newest(5).file();
-        side.files.flip(name, name.endsWith(".blob") ? BLOB_LENGTH : side.newest(5).end() - 1);
+        side.files.flip(
+                name, name.endsWith(".blob") ? BLOB_LENGTH : side.newest(5).end() - 1);
         assertThrows(BackupException.class, () -> backUp(false, QUIET));
         assertTrue(side.store().health().describe().contains(name));
     }

@@ -101,6 +101,7 @@ final class SideStore implements AutoCloseable {
     // ---- opens and closes
 
     Stave open() {
+        run.log("open the drill's store");
         process = run.host.access(files);
         atOpen.accept(process);
         store = Engine.open(process, options, settings);
@@ -109,6 +110,7 @@ final class SideStore implements AutoCloseable {
 
     /** Opens other files with the same options. The caller closes that store. */
     Stave open(SimulatedDirectory other) {
+        run.log("open a copy");
         return run.lie.apply(Engine.open(run.host.access(other), options, settings));
     }
 
@@ -130,6 +132,7 @@ final class SideStore implements AutoCloseable {
         Stave open = store;
         store = null;
         if (open != null) {
+            run.log("close the drill's store");
             try {
                 open.close();
             } catch (StaveException e) {
@@ -215,6 +218,7 @@ final class SideStore implements AutoCloseable {
     }
 
     CheckpointReport checkpoint(ProcessDirectory target, CheckpointOptions how) {
+        run.log("checkpoint");
         return StoreInternals.checkpoint(engine(), target, how);
     }
 
@@ -259,6 +263,7 @@ final class SideStore implements AutoCloseable {
 
     /** Records a put that the drill has made itself. */
     long wrote(int key, long version, byte[] value) {
+        run.log("put " + key + " = " + value.length + " bytes -> v" + version);
         versions[key] = version;
         values.put(version, value);
         return version;
@@ -269,12 +274,14 @@ final class SideStore implements AutoCloseable {
     }
 
     void delete(int key) {
+        run.log("delete " + key);
         store().delete(keys.key(key));
         versions[key] = 0;
     }
 
     /** Applies a batch that deletes some keys, and then puts values of these lengths. */
     void apply(List<Integer> deletes, Map<Integer, Integer> lengths) {
+        run.log("apply a batch that deletes " + deletes);
         Batch batch = new Batch();
         deletes.forEach(key -> batch.delete(keys.key(key)));
         Map<Integer, byte[]> puts = new TreeMap<>();
@@ -294,6 +301,7 @@ final class SideStore implements AutoCloseable {
     }
 
     void drop(int first, int end) {
+        run.log("drop from " + first + " to before " + end);
         KeyUniverse.Span span = keys.between(first, end);
         store().dropRange(span.from(), span.to());
         Arrays.fill(versions, span.first(), span.end(), 0);
@@ -351,6 +359,7 @@ final class SideStore implements AutoCloseable {
     }
 
     void assertHolds(SimulatedDirectory other, long[] expected) {
+        run.log("read a copy");
         try (ReadOnlyStave copy = run.host.openReadOnly(other)) {
             assertHolds(copy, expected);
         }

@@ -4,17 +4,15 @@ import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.stave.Snapshot;
 import io.stave.Stave;
 import io.stave.WriteOptions;
 import io.stave.engine.format.manifest.History;
+import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.repair.Damage;
 import io.stave.engine.repair.Rebuild;
 import io.stave.engine.repair.RepairPlan;
-import io.stave.engine.io.SimulatedDirectory;
 import io.stave.simulation.DamagedFiles.Stored;
 import java.time.Duration;
 import java.util.List;
@@ -42,7 +40,16 @@ final class SpareDrill {
             SpareDrill drill = new SpareDrill(run, dice, side);
             side.open();
             side.putAll(100);
-            run.ledger.make(Check.EXACT_REPAIR, run.inTurn(dice, drill::namedLoss, drill::unnamedLoss, drill::expiredPut, drill::droppedPuts, drill::inputOfFork, drill::obsoleteFiles));
+            run.ledger.make(
+                    Check.EXACT_REPAIR,
+                    run.inTurn(
+                            dice,
+                            drill::namedLoss,
+                            drill::unnamedLoss,
+                            drill::expiredPut,
+                            drill::droppedPuts,
+                            drill::inputOfFork,
+                            drill::obsoleteFiles));
         }
     }
 
@@ -69,7 +76,9 @@ final class SpareDrill {
         victim.damageIn(files);
         RepairPlan plan = repairer.repair(files);
         assertFalse(plan.hasLosses(), plan::toString);
-        assertEquals(List.of(victim.file(), input), plan.damages().stream().map(Damage::file).toList());
+        assertEquals(
+                List.of(victim.file(), input),
+                plan.damages().stream().map(Damage::file).toList());
         assertEquals(1, plan.damages().get(1).kept());
         assertTrue(hasManifest || plan.rebuild().leftovers().isEmpty(), plan::toString);
         repairer.assertRepaired(files, side.versions);
@@ -162,7 +171,9 @@ final class SpareDrill {
             side.newest(7).damageIn(files);
             RepairPlan plan = repairer.repair(files);
             assertEquals(List.of(), plan.unconfirmed());
-            assertEquals(source == own ? Set.of() : Set.of(side.versions[7]), plan.losses().versions());
+            assertEquals(
+                    source == own ? Set.of() : Set.of(side.versions[7]),
+                    plan.losses().versions());
             repairer.assertRepaired(files, source == own ? side.versions : side.without(7));
         }
     }

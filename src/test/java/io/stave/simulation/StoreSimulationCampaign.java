@@ -1,11 +1,17 @@
 package io.stave.simulation;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.stave.engine.support.TestProperties;
+import java.util.List;
 import java.util.Random;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Runs fresh seeds for {@code stave.test.seconds}, or for a minute. {@code stave.test.seed} sets the first. */
+/**
+ * Runs fresh seeds for {@code stave.test.seconds}, or for a minute. {@code stave.test.seed} sets the first, and
+ * {@code stave.simulation.only} selects the runs that include one {@link Operation}.
+ */
 class StoreSimulationCampaign {
 
     /** Enough to reach the rarest milestone many times. */
@@ -13,26 +19,33 @@ class StoreSimulationCampaign {
 
     @Test
     void noSeedFails() {
-        long limit = Long.getLong("stave.test.seconds", 0);
+        long limit = TestProperties.number("stave.test.seconds", 0);
         long seconds = limit > 0 ? limit : 60;
-        long first = Long.getLong("stave.crash.seed", new Random().nextLong() >>> 16);
+        long first = TestProperties.seed(new Random().nextLong() >>> 16);
+        Operation only = selected();
         System.out.println("Simulating from seed " + first + " for " + seconds + " s");
         Campaign campaign = new Campaign();
         for (long seed = first; campaign.seconds() < seconds; seed++) {
             long minute = campaign.seconds() / 60;
-            campaign.run(seed);
+            if (only == null || Scenario.of(seed).operations().contains(only)) {
+                campaign.run(seed);
+            }
             if (campaign.seconds() / 60 > minute) {
                 System.out.println(campaign);
             }
         }
         System.out.print(campaign.ledger);
         System.out.println(campaign);
-        if (!campaign.missing().isEmpty()) {
-            System.out.println("Not reached or rarely checked, which is normal below " + SECONDS_TO_REACH_EVERYTHING
-                    + " s: " + campaign.missing());
+        if (only == null && seconds >= SECONDS_TO_REACH_EVERYTHING) {
+            assertEquals(List.of(), campaign.missing(), "the checks, milestones and operations that are too rare");
+        } else {
+            System.out.println(campaign.missing().size() + " checks, milestones and operations were rare or missing."
+                    + " Only a whole campaign of " + SECONDS_TO_REACH_EVERYTHING + " s or more must reach them all.");
         }
-        assertTrue(
-                seconds < SECONDS_TO_REACH_EVERYTHING || campaign.missing().isEmpty(),
-                "some states were not reached, or some checks were rarely made");
+    }
+
+    private static @Nullable Operation selected() {
+        String name = System.getProperty("stave.simulation.only");
+        return name == null ? null : Operation.valueOf(name);
     }
 }

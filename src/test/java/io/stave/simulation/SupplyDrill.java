@@ -1,8 +1,5 @@
 package io.stave.simulation;
 
-import io.stave.engine.repair.Damage;
-import io.stave.WriteOptions;
-import io.stave.engine.format.manifest.History;
 import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -10,8 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Snapshot;
 import io.stave.Stave;
+import io.stave.WriteOptions;
+import io.stave.engine.format.manifest.History;
 import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.repair.Damage;
 import io.stave.engine.repair.RepairPlan;
 import io.stave.simulation.DamagedFiles.Stored;
 import java.time.Duration;
@@ -51,7 +51,10 @@ final class SupplyDrill {
                             drill::dropFromManifestOfBackup,
                             drill::recordsOfLog,
                             drill::logFromCopy,
-                            drill::rolledBack, drill::rolledBackWithoutHistory, drill::expiringBlob, drill::logStays,
+                            drill::rolledBack,
+                            drill::rolledBackWithoutHistory,
+                            drill::expiringBlob,
+                            drill::logStays,
                             drill::staleManifest,
                             drill::twoLosses,
                             drill::droppedBlob,
@@ -362,7 +365,8 @@ final class SupplyDrill {
 
     /** Its damage is a loss until it expires. The repair keeps the file, and records the loss (I20). */
     private void expiringBlob() {
-        long version = side.put(0, side.value(BLOB_LENGTH), WriteOptions.defaults().timeToLive(Duration.ofHours(1)));
+        long version =
+                side.put(0, side.value(BLOB_LENGTH), WriteOptions.defaults().timeToLive(Duration.ofHours(1)));
         side.close();
         String blob = side.newest(0).blob();
         side.files.flip(blob, BLOB_LENGTH);
@@ -390,7 +394,9 @@ final class SupplyDrill {
         SimulatedDirectory files = side.copy();
         victim.damageIn(files);
         Disks.deleteIf(!hasDrop, files, DamagedFiles.hint(victim.file()));
-        assertEquals(List.of(victim.file()), repairer.repair(files).damages().stream().map(Damage::file).toList());
+        assertEquals(
+                List.of(victim.file()),
+                repairer.repair(files).damages().stream().map(Damage::file).toList());
         repairer.assertRepaired(files, side.without(20));
     }
 }

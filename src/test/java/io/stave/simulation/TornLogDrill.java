@@ -141,7 +141,8 @@ final class TornLogDrill {
                 .filter(record -> record.file().compareTo(name) >= 0)
                 .anyMatch(later -> later.kind() == RecordKind.SYNC_MARKER
                         || log.listed(later.file()).length() > 0);
-        Predicate<Stored> isGone = record -> losesLink && !synced && record.file().compareTo(name) >= 0;
+        Predicate<Stored> isGone =
+                record -> losesLink && !synced && record.file().compareTo(name) >= 0;
         long[] expected = new ExpectedRepair(log, KEYS, isGone, Set.of()).versions;
         run.log("damage the header of " + name + (losesLink ? ", and its link" : ""));
         log.files.flip(name, 20);

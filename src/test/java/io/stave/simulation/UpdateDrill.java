@@ -1,12 +1,12 @@
 package io.stave.simulation;
 
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -25,6 +25,8 @@ import io.stave.engine.io.FileHeader;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.repair.SimulatedRepair;
 import io.stave.simulation.DamagedFiles.Stored;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
@@ -32,7 +34,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 
 /**
@@ -77,11 +81,15 @@ final class UpdateDrill {
                             drill::loseManifest,
                             drill::queue,
                             drill::expiredBlob,
-                            drill::preserveTwice, drill::followRebuild, drill::expireWhileClosed,
+                            drill::preserveTwice,
+                            drill::followRebuild,
+                            drill::expireWhileClosed,
                             drill::knowDamage,
                             drill::loseBlob,
+                            drill::unknownBlob,
                             drill::startDuringLoad,
                             drill::mendFirst,
+                            drill::replaceDamagedBlob,
                             drill::corruptCopy));
         }
     }
@@ -393,7 +401,8 @@ final class UpdateDrill {
         side.open();
         assertNull(update(QUICK).preserved());
         assertEquals(Disks.list(side.files, ".hint"), Disks.list(target, ".hint"));
-        Disks.list(target, ".hint").forEach(name -> assertArrayEquals(Disks.read(side.files, name), Disks.read(target, name), name));
+        Disks.list(target, ".hint")
+                .forEach(name -> assertArrayEquals(Disks.read(side.files, name), Disks.read(target, name), name));
     }
 
     /** The file of the expired blob is gone, but the open has its key until the first sweep. */
@@ -406,5 +415,38 @@ final class UpdateDrill {
         run.scheduler.shiftClock(Duration.ofMinutes(2).toMillis());
         update(QUICK);
         side.assertHolds(target, side.versions);
+    }
+
+    /** The damaged value is overwritten during the copy, so the checkpoint starts again. */
+    private void replaceDamagedBlob() {
+        side.put(1, BLOB_LENGTH);
+        side.files.flip(side.newest(1).blob(), BLOB_LENGTH);
+        ProcessDirectory process = run.host.access(target);
+        AtomicBoolean replaced = new AtomicBoolean();
+        process.beforeSegmentSync = () -> {
+            if (!replaced.getAndSet(true)) {
+                side.put(1, 10);
+            }
+        };
+        side.checkpoint(process, QUICK.verify(true));
+        side.assertHolds(target, side.versions);
+    }
+
+    /** The open could not read its record, so the store does not know it. No copy may go without it (I20). */
+    private void unknownBlob() {
+        side.close();
+        Stored record = side.newest(0);
+        record.damageIn(side.files);
+        side.open();
+        run.idle(Duration.ofSeconds(2));
+        record.damageIn(side.files);
+        update(QUICK);
+        side.assertHolds(target, side.versions);
+        try (CheckpointView view =
+                ((CheckpointView.OpenStore) side.store()).views().open()) {
+            assertEquals(1, view.blobs(Set.of(record.file())).size());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 }

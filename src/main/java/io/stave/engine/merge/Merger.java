@@ -1,7 +1,5 @@
 package io.stave.engine.merge;
 
-import java.util.function.BooleanSupplier;
-import java.util.LinkedHashSet;
 import io.stave.CorruptionException;
 import io.stave.DiskRoom.Level;
 import io.stave.MergePlan;
@@ -39,10 +37,12 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;

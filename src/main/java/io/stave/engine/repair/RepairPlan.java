@@ -238,7 +238,8 @@ public record RepairPlan(
                 .toList();
         Stream<Damage> dependents = damages.stream()
                 .filter(damage -> damage.isDependent() && !confirmed.isEmpty())
-                .filter(damage -> !damage.isSupplier() || later.segment(damage.segment().id()).isEmpty());
+                .filter(damage -> !damage.isSupplier()
+                        || later.segment(damage.segment().id()).isEmpty());
         List<Damage> all = Stream.concat(confirmed.stream(), dependents).toList();
         List<String> files = all.stream().map(Damage::file).toList();
         return new RepairPlan(
@@ -252,7 +253,7 @@ public record RepairPlan(
                 null,
                 unconfirmed.stream().filter(put -> files.contains(put.file())).toList(),
                 losses,
-files.stream().filter(mayHaveHeldDrops::contains).toList(),
+                files.stream().filter(mayHaveHeldDrops::contains).toList(),
                 copies);
     }
 
