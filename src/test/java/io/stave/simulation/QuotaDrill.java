@@ -106,11 +106,8 @@ final class QuotaDrill {
         CompletableFuture<?> transaction =
                 run.scheduler.start(() -> side.store().runInTransaction(tx -> {
                     attempts[0]++;
-                    tx.put(
-                            new byte[] {1, 0},
-                            new byte
-                                    [(int) tx.range(new byte[] {1}, new byte[] {2})
-                                            .count()]);
+                    int count = (int) tx.range(new byte[] {1}, new byte[] {2}).count();
+                    tx.put(new byte[] {1, 0}, new byte[count]);
                 }));
         run.idle(Duration.ofMillis(300));
         CompletableFuture<?> put = run.scheduler.start(() -> side.store().put(new byte[] {1, 1}, new byte[1]));

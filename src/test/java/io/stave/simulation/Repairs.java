@@ -506,7 +506,10 @@ final class Repairs {
                                 damage.records() == null && !damage.lost().isEmpty());
     }
 
-    /** Without the list of segments, a repair cannot always tell the leftovers of a merge from the store. */
+    /**
+     * Without the list of segments, a repair cannot always tell the leftovers of a merge from the store. And a supplier
+     * may have the tombstone of a value that an earlier repair has brought back.
+     */
     private @Nullable String whyInDoubt(int key, boolean wasHeld, @Nullable Entry entry, List<RepairPlan> plans) {
         for (RepairPlan plan : plans) {
             if (entry == null && revived.contains(run.history.current()[key]) && hasSupplier(plan)) {

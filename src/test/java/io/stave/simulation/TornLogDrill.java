@@ -85,12 +85,7 @@ final class TornLogDrill {
         } else {
             victim.damageIn(log.files);
         }
-        boolean synced = log.listed(victim.file()).length() >= victim.end()
-                || records.subList(index, records.size()).stream()
-                        .anyMatch(later ->
-                                !(zeroed && later.file().equals(victim.file())) && vouchesFor(later, victim, log))
-                || log.segments.tailMap(victim.file(), false).keySet().stream()
-                        .anyMatch(later -> log.listed(later).length() > 0);
+        boolean synced = isSynced(log, victim, later -> !(zeroed && later.file().equals(victim.file())));
         if (synced) {
             assertThrows(CorruptionException.class, () -> side.open(log.files).close());
             assertThrows(
@@ -137,10 +132,7 @@ final class TornLogDrill {
         String name = dice.among(records).file();
         Stored first = log.segments.get(name).get(0);
         boolean losesLink = run.either(dice) && first.sequence() == 0 && first.kind() != RecordKind.SYNC_MARKER;
-        boolean synced = records.stream()
-                .filter(record -> record.file().compareTo(name) >= 0)
-                .anyMatch(later -> later.kind() == RecordKind.SYNC_MARKER
-                        || log.listed(later.file()).length() > 0);
+        boolean synced = isSynced(log, first, later -> true);
         Predicate<Stored> isGone =
                 record -> losesLink && !synced && record.file().compareTo(name) >= 0;
         long[] expected = new ExpectedRepair(log, KEYS, isGone, Set.of()).versions;
@@ -153,6 +145,17 @@ final class TornLogDrill {
         RepairPlan plan = repairer.repair(log.files);
         assertTrue(losesLink || !plan.hasLosses(), plan::toString);
         repairer.assertRepaired(log.files, expected);
+    }
+
+    /** Whether the MANIFEST or a readable marker shows that a record of the log has been fsynced. */
+    private static boolean isSynced(DamagedFiles log, Stored record, Predicate<Stored> isReadable) {
+        return log.listed(record.file()).length() >= record.end()
+                || log.all()
+                        .dropWhile(earlier -> !earlier.equals(record))
+                        .filter(later -> !log.listed(later.file()).isSealed() && isReadable.test(later))
+                        .anyMatch(later -> vouchesFor(later, record, log))
+                || log.segments.tailMap(record.file(), false).keySet().stream()
+                        .anyMatch(later -> log.listed(later).length() > 0);
     }
 
     private static boolean vouchesFor(Stored marker, Stored record, DamagedFiles log) {
