@@ -31,6 +31,7 @@ record MutantSimulation(RandomMutants mutants, Path scratch) {
         Process process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Xmx1g",
+                        "-XX:+ExitOnOutOfMemoryError", // with EXIT_FAILED. A full heap would stop the runner's watchdog
                         "-XX:+UseSerialGC",
                         "-XX:TieredStopAtLevel=1",
                         "-ea",
@@ -48,7 +49,8 @@ record MutantSimulation(RandomMutants mutants, Path scratch) {
             String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
             int exitCode = process.waitFor();
             assertTrue(exitCode == SimulationRunner.EXIT_FAILED || exitCode == SimulationRunner.EXIT_PASSED, output);
-            String last = output.lines().reduce("", (earlier, later) -> later);
+            String last =
+                    output.lines().filter(line -> line.matches("-?\\d+ .*")).reduce("", (earlier, later) -> later);
             return new Outcome(exitCode == SimulationRunner.EXIT_FAILED, Long.parseLong(last.split(" ")[0]), last);
         } finally {
             process.destroyForcibly();

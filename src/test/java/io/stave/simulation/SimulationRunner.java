@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Simulates a range of seeds in a process of its own. The arguments are the first seed, the end of the range, and a
- * limit in CPU-seconds. The last line of the output starts with the first seed that has not passed.
+ * limit in CPU-seconds. Its last line that starts with a number names the first seed that has not passed.
  */
 public final class SimulationRunner {
 
@@ -44,6 +44,7 @@ public final class SimulationRunner {
 
     private static void simulate(long end) {
         for (; seed < end; seed++) {
+            System.out.println(seed + " fills the heap"); // if no other line follows
             Scenario scenario = Scenario.of(seed);
             Simulation.Result result = Simulation.run(scenario);
             if (result.failure() != null) {
