@@ -68,6 +68,9 @@ final class Cluster {
     /** The wall-clock error of the majority of nodes in milliseconds, keyed by the time it began. */
     private final TreeMap<Long, Long> wrong = new TreeMap<>(Map.of(0L, 0L));
 
+    /** The end of each period with a full disk, by its start. */
+    private final TreeMap<Long, Long> fullDisks = new TreeMap<>();
+
     /** The nodes that have lost their disk and not started since. They are new members, whose clock no peer knows. */
     private final Set<Integer> withoutClock = new HashSet<>();
 
@@ -274,6 +277,14 @@ final class Cluster {
                 .sorted()
                 .toArray();
         return errors[(errors.length - 1) / 2];
+    }
+
+    void recordFullDisk(long millis) {
+        fullDisks.merge(world.now(), world.now() + millis * 1_000_000, Math::max);
+    }
+
+    boolean wasAnyDiskFull(long from, long to) {
+        return fullDisks.headMap(to, true).values().stream().anyMatch(end -> end >= from);
     }
 
     /** Whether a node's wall clock was ever stepped. */

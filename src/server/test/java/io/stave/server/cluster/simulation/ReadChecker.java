@@ -169,8 +169,10 @@ final class ReadChecker {
                         / MILLI;
                 boolean isWrong = isExpired ? now < due - WRONG_MILLIS : isQuick && now > due + WRONG_MILLIS;
                 long since = (Math.min(now, due) - SETTLING_MILLIS) * MILLI;
+                // A full disk can stall log time, and keep the leader from writing the correction.
                 require(
                         !isWrong
+                                || (!isExpired && cluster.wasAnyDiskFull(since, now * MILLI))
                                 || !cluster.areClocksRight(since, now * MILLI)
                                 || group.log.hasElected(since, (now + 1) * MILLI),
                         "a key " + (isExpired ? "has" : "has not") + " expired at " + now + " ms but was due at " + due,

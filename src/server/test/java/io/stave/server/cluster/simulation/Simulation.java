@@ -127,6 +127,7 @@ final class Simulation {
             case FAILING_DISK -> cluster.simulatedHost(node).failDisk(random);
             case FULL_DISK -> {
                 cluster.simulatedHost(node).isFull = true;
+                cluster.recordFullDisk(millis);
                 after(millis, () -> cluster.simulatedHost(node).isFull = false);
             }
             case EMPTY_DISK -> {
