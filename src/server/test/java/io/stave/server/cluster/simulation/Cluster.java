@@ -68,9 +68,6 @@ final class Cluster {
     /** The wall-clock error of the majority of nodes in milliseconds, keyed by the time it began. */
     private final TreeMap<Long, Long> wrong = new TreeMap<>(Map.of(0L, 0L));
 
-    /** The end of each period with a full disk, by its start. */
-    private final TreeMap<Long, Long> fullDisks = new TreeMap<>();
-
     /** The nodes that have lost their disk and not started since. They are new members, whose clock no peer knows. */
     private final Set<Integer> withoutClock = new HashSet<>();
 
@@ -279,12 +276,10 @@ final class Cluster {
         return errors[(errors.length - 1) / 2];
     }
 
-    void recordFullDisk(long millis) {
-        fullDisks.merge(world.now(), world.now() + millis * 1_000_000, Math::max);
-    }
-
-    boolean wasAnyDiskFull(long from, long to) {
-        return fullDisks.headMap(to, true).values().stream().anyMatch(end -> end >= from);
+    /** Whether a leader had to reject puts within an interval, because its disk or most disks were full. */
+    boolean lackedSpace(PeerId leader, long from, long to) {
+        long full = hosts.stream().filter(host -> host.wasFull(from, to)).count();
+        return simulatedHost(index(leader.getEndpoint())).wasFull(from, to) || 2 * full > hosts.size();
     }
 
     /** Whether a node's wall clock was ever stepped. */

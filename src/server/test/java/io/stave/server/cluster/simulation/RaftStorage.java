@@ -16,7 +16,7 @@ final class RaftStorage {
      * @param data null for Raft's internal entries
      * @param appended the true time at which the leader appended it
      */
-    record Entry(long term, byte @Nullable [] data, long appended) {}
+    record Entry(long term, byte @Nullable [] data, long appended, PeerId leader) {}
 
     /** A copy of the data that covers all entries up to {@code last}. */
     record Snapshot(LogId last, SimulatedDirectory data) {}

@@ -169,10 +169,13 @@ final class ReadChecker {
                         / MILLI;
                 boolean isWrong = isExpired ? now < due - WRONG_MILLIS : isQuick && now > due + WRONG_MILLIS;
                 long since = (Math.min(now, due) - SETTLING_MILLIS) * MILLI;
-                // A full disk can stall log time, and keep the leader from writing the correction.
+                // A leader that rejects puts cannot correct an expiry for the pauses of log time.
+                boolean isUncorrected = !isExpired
+                        && cluster.lackedSpace(
+                                group.log.entry(index).leader(), (now - SETTLING_MILLIS) * MILLI, now * MILLI);
                 require(
                         !isWrong
-                                || (!isExpired && cluster.wasAnyDiskFull(since, now * MILLI))
+                                || isUncorrected
                                 || !cluster.areClocksRight(since, now * MILLI)
                                 || group.log.hasElected(since, (now + 1) * MILLI),
                         "a key " + (isExpired ? "has" : "has not") + " expired at " + now + " ms but was due at " + due,

@@ -48,7 +48,8 @@ final class SimulatedHost {
     /** By group id. */
     final TreeMap<Integer, Files> files = new TreeMap<>();
 
-    boolean isFull;
+    /** The end of each period with a full disk, by its start. */
+    private final TreeMap<Long, Long> fullPeriods = new TreeMap<>();
 
     /** Whether the disk fails while copying the next snapshot. */
     boolean failsToCopy;
@@ -69,6 +70,15 @@ final class SimulatedHost {
         this.world = world;
         this.speed = 1 + MAX_DRIFT * (2 * world.random.nextDouble() - 1);
         this.nanosBefore = TimeUnit.SECONDS.toNanos(world.random.nextInt(1_000_000));
+    }
+
+    void fillDisk(long millis) {
+        fullPeriods.merge(world.now(), world.now() + TimeUnit.MILLISECONDS.toNanos(millis), Math::max);
+    }
+
+    /** Whether the disk was full at any time within an interval. */
+    boolean wasFull(long from, long to) {
+        return fullPeriods.headMap(to, true).values().stream().anyMatch(end -> end > from);
     }
 
     /** The running process, if any. */
@@ -188,7 +198,7 @@ final class SimulatedHost {
 
             @Override
             public long usableBytes() {
-                return isFull ? 1 << 20 : 1L << 40;
+                return wasFull(world.now(), world.now()) ? 1 << 20 : 1L << 40;
             }
 
             @Override

@@ -252,7 +252,7 @@ final class SimulatedRaft extends NodeImpl {
     }
 
     private void append(byte @Nullable [] data, Closure done) {
-        storage.entries.add(new Entry(storage.term, data, host.trueTime()));
+        storage.entries.add(new Entry(storage.term, data, host.trueTime(), self));
         proposals.put(storage.last(), done);
         forEachPeer(this::replicate);
     }

@@ -125,11 +125,7 @@ final class Simulation {
                 after(millis, cluster::speedUp);
             }
             case FAILING_DISK -> cluster.simulatedHost(node).failDisk(random);
-            case FULL_DISK -> {
-                cluster.simulatedHost(node).isFull = true;
-                cluster.recordFullDisk(millis);
-                after(millis, () -> cluster.simulatedHost(node).isFull = false);
-            }
+            case FULL_DISK -> cluster.simulatedHost(node).fillDisk(millis);
             case EMPTY_DISK -> {
                 if (cluster.loseDisk(node)) {
                     after(millis, () -> cluster.start(node));
