@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.CorruptionException;
 import io.stave.ReadOnlyStave;
 import io.stave.Stave;
+import io.stave.backup.Backups;
 import io.stave.backup.Shop;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.engine.format.segment.SegmentHeader;
@@ -15,6 +16,7 @@ import io.stave.engine.support.Background;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -235,7 +237,11 @@ class BackupCommandsTest {
         Path snapshot = Files.createDirectory(root.resolve("snapshot"));
         try (Stream<Path> files = Files.list(store)) {
             for (Path file : files.toList()) {
-                Files.copy(file, snapshot.resolve(file.getFileName()));
+                try {
+                    Files.copy(file, snapshot.resolve(file.getFileName()));
+                } catch (NoSuchFileException e) {
+                    continue; // an open store has just deleted or renamed it
+                }
             }
         }
         return snapshot;
@@ -248,6 +254,26 @@ class BackupCommandsTest {
         run(ExitCode.OK, "backup", "create", "--keep=1s", "--store", store, target);
         assertMentions(run(ExitCode.OK, "backup", "create", "--store", snapshot, target), "earlier version");
         assertMentions(run(ExitCode.OK, "backup", "list", target), "rollback");
+    }
+
+    /** Its first open skips versions, which no file records until a write. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void unchangedStoreHasOneVersionInAllProcesses(boolean crashed) throws IOException {
+        Path unchanged = restored;
+        if (crashed) {
+            try (Stave open = Stave.open(store, Shop.OPTIONS)) {
+                open.put(new byte[1], new byte[1]);
+                unchanged = snapshot();
+            }
+        } else {
+            run(ExitCode.OK, "backup", "restore", "--store", restored, target);
+        }
+        try (Stave open = Stave.open(unchanged, Shop.OPTIONS)) {
+            Backups backups = Backups.open(target);
+            assertEquals(
+                    backups.create(open).version(), backups.create(unchanged).version());
+        }
     }
 
     @Test

@@ -27,6 +27,17 @@ public final class CheckpointManifest {
     }
 
     /**
+     * The version that a store's files prove it to have, given its installed MANIFEST and its segments. A merge may
+     * have dropped the newest record.
+     */
+    static long lastWrite(Manifest store, List<ListedSegment> segments) {
+        long recorded = store.history().endsWithForkOf(store.storeId())
+                ? version(store)
+                : store.history().last();
+        return segments.stream().mapToLong(ListedSegment::maxSequence).reduce(recorded, Math::max);
+    }
+
+    /**
      * The first origin is the source store. The origins of the checkpoint that is updated are kept, because a crash may
      * leave its files behind.
      */

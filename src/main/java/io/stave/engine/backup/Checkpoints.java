@@ -326,15 +326,17 @@ public final class Checkpoints implements CheckpointView.Source {
         Point point = fixPoint();
         try {
             awaitSeals();
-            Manifest source = manifestEditor.manifest().withDrops(point.drops);
+            Manifest source = manifestEditor.installed().withDrops(point.drops);
             List<ListedSegment> segments = listed(point.files);
+            // An open skips sequences. Until the files record that, a later backup would look like a rollback.
+            long version = Math.min(point.files.version(), CheckpointManifest.lastWrite(source, segments));
             // Without a record that the open could not read, the store may not know all its blobs (I20).
             List<BlobReference> blobs = inventory.allKnown() ? blobs(point) : null;
             CheckpointView view = new CheckpointView(
                     new PinnedStore(directory, point.files, source, segments, blobs, clock::now, this::ensureOpen),
                     source,
                     segments,
-                    point.files.version());
+                    version);
             point.image.release();
             point.dequeue();
             return view;

@@ -146,7 +146,7 @@ public final class RunningStore implements CheckpointView.Source {
                 .withSegmentIdCeiling(Math.max(manifest.segmentIdCeiling(), later.segmentIdCeiling()))
                 .withDropsOf(drops);
         files.describe(segments, source.unfinishedDrops());
-        return new CheckpointView(files, source, segments, version(manifest, segments));
+        return new CheckpointView(files, source, segments, CheckpointManifest.lastWrite(manifest, segments));
     }
 
     private static void followLog(LogEnd log, HeldFiles files) throws IOException {
@@ -164,13 +164,5 @@ public final class RunningStore implements CheckpointView.Source {
     private static boolean hasMerged(Manifest earlier, Manifest later) {
         Set<Long> listed = later.segments().stream().map(ListedSegment::id).collect(Collectors.toSet());
         return !earlier.segments().stream().map(ListedSegment::id).allMatch(listed::contains);
-    }
-
-    /** A merge may have dropped the newest record. */
-    private static long version(Manifest manifest, List<ListedSegment> segments) {
-        long recorded = manifest.history().endsWithForkOf(manifest.storeId())
-                ? CheckpointManifest.version(manifest)
-                : manifest.history().last();
-        return segments.stream().mapToLong(ListedSegment::maxSequence).reduce(recorded, Math::max);
     }
 }

@@ -56,6 +56,7 @@ public final class ManifestEditor {
     private final StoreDirectory directory;
     private final BackgroundErrorHandler errorHandler;
     private final StoreId storeId;
+    private final Manifest recovered;
     private final BooleanSupplier makeRoom;
     private final ChangeRetention retention;
     private volatile Supplier<@Nullable String> advice = () -> null;
@@ -104,6 +105,7 @@ public final class ManifestEditor {
         this.directory = directory;
         this.errorHandler = errorHandler;
         this.manifest = manifest;
+        this.recovered = manifest;
         this.storeId = manifest.storeId();
         this.makeRoom = makeRoom;
         this.retention = retention;
@@ -223,6 +225,16 @@ public final class ManifestEditor {
         mutex.lock();
         try {
             return manifest;
+        } finally {
+            mutex.unlock();
+        }
+    }
+
+    /** The MANIFEST that another process reads. It lacks this open's epoch until the first edit. */
+    public Manifest installed() {
+        mutex.lock();
+        try {
+            return edited ? manifest : recovered;
         } finally {
             mutex.unlock();
         }
