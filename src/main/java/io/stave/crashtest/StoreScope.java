@@ -38,7 +38,7 @@ final class StoreScope {
             entry("log.SegmentPreallocator", FIELD),
             entry("merge.InputDeleter", "$0.store.directory.path()"),
             entry("merge.MergeOutput", "$0.context.store.directory.path()"),
-            entry("merge.Merger", FIELD),
+            entry("merge.MergeRounds", FIELD),
             entry("merge.OutputHint", "$0.store.directory.path()"),
             entry("recovery.Recovery", FIELD),
             entry("recovery.Recovery.trim", ARGUMENT),

@@ -154,7 +154,7 @@ public record Rule(Path script, String name, List<Setting> settings, String head
         return Phase.valueOf(setting("during").orElse("workload").toUpperCase(Locale.ROOT));
     }
 
-    /** The injection point, for example {@code Merger.commit after merged}. */
+    /** The injection point, for example {@code MergeRounds.commit after merged}. */
     public String location() {
         String type = headerLine("(?:CLASS|INTERFACE) \\^?(?:\\w+\\.)*(\\S+)").orElse("?");
         String point = headerLine("((?:AT|AFTER) .*)")

@@ -54,7 +54,7 @@ class MergeProgressTest extends MergeStores {
             List<Double> shares = new ArrayList<>(List.of(0.0));
             MergeContext context = new MergeContext(
                     parts,
-                    (KeydirUpdater) field(merger, "keydirUpdater"),
+                    (KeydirUpdater) field(field(merger, "rounds"), "keydirUpdater"),
                     0,
                     Long.MAX_VALUE,
                     encoding,
