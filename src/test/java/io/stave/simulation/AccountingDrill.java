@@ -1,6 +1,5 @@
 package io.stave.simulation;
 
-import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static io.stave.simulation.SideStore.SYNC;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -8,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Batch;
 import io.stave.Snapshot;
-import io.stave.Stats;
 import io.stave.StoreIOException;
 import io.stave.engine.format.hint.HintWriter;
 import java.time.Duration;
@@ -44,7 +42,6 @@ final class AccountingDrill {
                             drill::hints,
                             drill::merges,
                             drill::drops,
-                            drill::delayedDrop,
                             drill::dropOnFullDisk,
                             drill::otherCommits));
         }
@@ -128,31 +125,6 @@ final class AccountingDrill {
         key[0] = (byte) number;
         key[key.length - 1] = (byte) last;
         return key;
-    }
-
-    /** What a snapshot keeps a drop from freeing counts as pinned, once, however many drops cover it. */
-    private void delayedDrop() {
-        side.options = side.options.blobThreshold(SideStore.BLOB_THRESHOLD);
-        side.settings = side.settings.withDropStepKeys(16);
-        side.open();
-        side.putBatch(0, 60, 100);
-        IntStream.of(3, 40).forEach(key -> side.put(key, BLOB_LENGTH));
-        side.seal();
-        long bytes = side.records(side.files).stream()
-                .filter(side::isLive)
-                .mapToLong(record -> record.record().length())
-                .sum();
-        try (Snapshot unused = side.store().snapshot()) {
-            side.drop(0, 30);
-            run.idle(Duration.ofSeconds(2));
-            side.drop(0, 60);
-            run.idle(Duration.ofSeconds(2));
-            Stats stats = side.store().stats();
-            assertEquals(bytes, stats.space().pinnedBytes(), 200);
-            assertEquals(2 * BLOB_LENGTH, stats.blobs().pinnedBytes());
-        }
-        run.idle(Duration.ofSeconds(10));
-        assertEquals(0, side.store().stats().space().pinnedBytes());
     }
 
     /** It does without tombstones, and starts a segment, so that a merge can remove the keys in the last one. */

@@ -44,7 +44,7 @@ final class AllocationRun {
     private static final long FSYNC_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
     private static final long IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(1100);
 
-    private final VirtualScheduler scheduler = new VirtualScheduler(0, 0, 2);
+    private final VirtualScheduler scheduler = new VirtualScheduler(0, 0, 2, 0);
     private final SimulatedDirectory disk = new SimulatedDirectory();
     private final Set<AtomicWrite> acknowledged = EnumSet.noneOf(AtomicWrite.class);
     private final Phase phase;

@@ -2,8 +2,10 @@ package io.stave.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.Compression;
 import io.stave.MergePolicy;
 import io.stave.SegmentStats;
 import io.stave.Stats;
@@ -41,7 +43,15 @@ final class BacklogDrill {
             side.atOpen = drill::slowDownMerges;
             run.ledger.make(
                     Check.BACKLOG,
-                    run.inTurn(dice, drill::catchUp, drill::catchUp, drill::awaitWindow, drill::liveLong));
+                    run.inTurn(
+                            dice,
+                            drill::catchUp,
+                            drill::catchUp,
+                            drill::awaitWindow,
+                            drill::liveLong,
+                            drill::recordUnfinished,
+                            drill::replaceUnusable,
+                            drill::catchUpOnce));
             side.check();
         }
     }
@@ -130,5 +140,47 @@ final class BacklogDrill {
         side.store().merge();
         side.reopen();
         assertFalse(side.files.has("BACKLOG"), "a store without garbage has a backlog");
+    }
+
+    /** The file stays while a drop is unfinished, but only for the first five seconds. */
+    private void recordUnfinished() {
+        side.atOpen = process -> {};
+        side.options = side.options.mergePolicy(MergePolicy.manual());
+        side.settings = side.settings.withDropStepKeys(2);
+        side.open().merge();
+        side.drop(0, KEYS);
+        side.reopen();
+        run.idle(Duration.ofSeconds(3));
+        assertTrue(side.files.has("BACKLOG"));
+        run.idle(Duration.ofSeconds(5));
+        assertFalse(side.files.has("BACKLOG"));
+    }
+
+    /** A full disk leaves the file empty, and a rollback leaves it ahead of the store. Either way it starts again. */
+    private void replaceUnusable() {
+        byte[] ahead = {-1, -1, -1, 0, 0, 0, 0, 0, 0};
+        side.files.damage("BACKLOG", run.either(dice) ? new byte[0] : ahead);
+        Runnable work = () -> IntStream.range(0, 6).forEach(key -> side.put(key, 400));
+        assertEquals(MIN_PROCESSES, runUntilOneWaits(work, MAX_SEGMENTS));
+    }
+
+    /** An open that catches up also saves the keydir image, but leaves compression to the background. */
+    private void catchUpOnce() {
+        side.settings = side.settings.withImageKeys(2);
+        side.atOpen = process -> {
+            slowDownMerges(process);
+            process.refusesToCreate = name -> Thread.currentThread().getName().equals("stave-image");
+        };
+        side.options = side.options.compression(Compression.ZSTD);
+        int[] next = {0};
+        Runnable work = () -> IntStream.range(0, 7).forEach(i -> side.put(next[0]++, 450));
+        assertTrue(runUntilOneWaits(work, 5) < 5);
+        assertNotEquals(List.of(), Disks.list(side.files, ".table"));
+        assertTrue(
+                Disks.list(side.files, ".seg").stream()
+                                .filter(name -> !Disks.header(side.files, name).compressed())
+                                .count()
+                        > 1,
+                "the open has compressed all segments");
     }
 }

@@ -183,6 +183,9 @@ final class CommitPointDrill {
         Repairer repairer = new Repairer(run, side);
         List<SimulatedDirectory> states = record(process, files, () -> repairer.repair(process, files));
         for (SimulatedDirectory state : states) {
+            if (!hasManifest && dice.oneIn(2)) { // the new one is lost too
+                Disks.delete(state, "MANIFEST");
+            }
             repairer.repair(state);
             try (Stave store = side.open(state)) {
                 side.assertHolds(store, side.without(5));

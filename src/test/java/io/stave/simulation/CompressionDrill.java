@@ -1,12 +1,14 @@
 package io.stave.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Compression;
 import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.Stats;
+import io.stave.StoreIOException;
 import io.stave.WriteOptions;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.RecordKind;
@@ -49,7 +51,17 @@ final class CompressionDrill {
             CompressionDrill drill = new CompressionDrill(run, dice, side);
             run.ledger.make(
                     Check.ENCODING,
-                    run.inTurn(dice, drill::eraseDeleted, drill::share, drill::followValues, drill::awaitSetting));
+                    run.inTurn(
+                            dice,
+                            drill::eraseDeleted,
+                            drill::share,
+                            drill::followValues,
+                            drill::awaitSetting,
+                            drill::sampleLive,
+                            drill::sampleEvenly,
+                            drill::combineSmall,
+                            drill::leaveUncompressed,
+                            drill::lackMemory));
             side.check();
         }
     }
@@ -99,10 +111,7 @@ final class CompressionDrill {
         side.store().merge();
         assertCompressedTo(0.6);
         assertTrue(side.store().merge().isEmpty(), "a second merge has work");
-        run.idle(Duration.ofSeconds(2));
-        byte[] deleted = Arrays.copyOfRange(templates[0], 100, 120);
-        Disks.list(side.files, "")
-                .forEach(name -> assertEquals(-1, Disks.indexOf(side.files, name, deleted), "deleted data in " + name));
+        assertErased(templates[0]);
     }
 
     /** Background merges give segments with the same kind of values the same dictionary, and combine them. */
@@ -161,5 +170,98 @@ final class CompressionDrill {
         run.idle(SETTLE);
         assertEquals(0, dictionaries());
         assertTrue(side.store().stats().space().liveBytes() > 128 * VALUE_LENGTH);
+    }
+
+    /** Values that are deleted or have expired before the first merge do not get into its dictionary. */
+    private void sampleLive() {
+        side.open();
+        put(0, 128, key -> key % 2);
+        boolean expire = run.either(dice);
+        for (int key = 0; key < 128; key += 2) {
+            if (expire) {
+                side.put(key, templates[0], WriteOptions.defaults().timeToLive(Duration.ofSeconds(5)));
+                side.versions[key] = 0;
+            } else {
+                side.delete(key);
+            }
+        }
+        run.idle(Duration.ofSeconds(5));
+        assertEquals(64, side.store().merge().recordsCopied());
+        assertCompressedTo(0.8);
+        assertErased(templates[0]);
+    }
+
+    /** A sample is smaller than this segment, but has each of its kinds of values. */
+    private void sampleEvenly() {
+        side.options = side.options.segmentLength(64 << 20).blobThreshold(1 << 20);
+        side.open();
+        byte[][] kinds = new byte[4][9_000];
+        Stream.of(kinds).forEach(random::nextBytes);
+        for (int key = 0; key < KEYS; key++) {
+            byte[] value = kinds[key * kinds.length / KEYS].clone();
+            ByteBuffer.wrap(value).putLong(random.nextLong());
+            side.put(key, value, WriteOptions.defaults());
+        }
+        side.store().merge();
+        Stats.Space space = side.store().stats().space();
+        assertTrue(space.diskBytes() < KEYS * 9_000 / 10, space::toString);
+        assertTrue(side.store().merge().isEmpty(), "a second merge has work");
+    }
+
+    /** Segments that are too small for a dictionary of their own share one, which is small next to their values. */
+    private void combineSmall() {
+        side.open();
+        for (int first = 0; first < 108; first += 6) {
+            put(first, first + 6, key -> 0);
+            side.checkpoint();
+        }
+        assertEquals(1, side.store().merge().outputs().size());
+        Stats.Space space = side.store().stats().space();
+        assertTrue(space.diskBytes() < 0.6 * 108 * VALUE_LENGTH, space::toString);
+        run.idle(Duration.ofSeconds(2));
+        assertEquals(1, dictionaries());
+    }
+
+    /** Random values get no dictionary. A value above 1 MiB stays as it is, since it would take that much heap. */
+    private void leaveUncompressed() {
+        side.options = side.options.blobThreshold(2 << 20);
+        side.open();
+        for (int key = 0; key < 100; key++) {
+            random.nextBytes(templates[0]);
+            put(key, key + 1, any -> 0);
+        }
+        long before = side.store().stats().space().liveBytes();
+        side.put(100, new byte[1 << 20], WriteOptions.defaults());
+        side.put(101, new byte[(1 << 20) + 1], WriteOptions.defaults());
+        side.store().merge();
+        run.idle(Duration.ofSeconds(2));
+        assertEquals(0, dictionaries());
+        assertEquals(before + (1 << 20), side.store().stats().space().liveBytes(), 500);
+    }
+
+    /** Without memory to train a dictionary, a background merge still reclaims garbage. A manual one fails. */
+    private void lackMemory() {
+        boolean automatic = run.either(dice);
+        side.options = side.options.mergePolicy(automatic ? MergePolicy.automatic() : MergePolicy.manual());
+        side.open();
+        put(0, 56, key -> 0);
+        put(0, 56, key -> 1);
+        side.process().refusesMemory = () -> !Thread.currentThread().getName().equals("stave-seal");
+        side.seal();
+        if (automatic) {
+            run.idle(SETTLE);
+            assertEquals(0, side.store().stats().space().deadBytes());
+        } else {
+            assertThrows(StoreIOException.class, side.store()::merge);
+        }
+        assertEquals(0, dictionaries());
+        side.process().refusesMemory = () -> false;
+    }
+
+    private void assertErased(byte[] template) {
+        run.idle(Duration.ofSeconds(2));
+        byte[] piece = Arrays.copyOfRange(template, 100, 120);
+        Disks.list(side.files, "")
+                .forEach(name -> assertEquals(-1, Disks.indexOf(side.files, name, piece), "deleted data in " + name));
     }
 }

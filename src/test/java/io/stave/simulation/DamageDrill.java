@@ -8,16 +8,20 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.CorruptionException;
 import io.stave.MergePolicy;
 import io.stave.SegmentStats;
+import io.stave.Stave;
 import io.stave.StoreHealth;
+import io.stave.StoreIOException;
 import io.stave.StoreListener;
 import io.stave.engine.common.ScrubSettings;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.simulation.DamagedFiles.Stored;
 import java.time.Duration;
+import java.time.LocalTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 
 /** Flips one byte of an open store. It must never return that byte, and must report it once, until it is gone. */
@@ -53,7 +57,9 @@ final class DamageDrill implements StoreListener {
                             drill::read,
                             drill::scrub,
                             drill::readLongRecord,
-                            drill::findDuringMerge)
+                            drill::findDuringMerge,
+                            drill::failMapping,
+                            drill::awaitWindow)
                     .run();
         }
     }
@@ -208,6 +214,58 @@ final class DamageDrill implements StoreListener {
             victim.damageIn(side.files);
             int length = side.store().read(key, (bytes, version) -> bytes.remaining());
             assertEquals(value.length, length);
+        });
+        side.check();
+    }
+
+    /** A page that the disk cannot deliver fails each kind of read with a typed error. It does not count as damage. */
+    private void failMapping() {
+        side.put(0, 100);
+        side.seal();
+        byte[] key = side.keys.key(0);
+        Stave store = side.store();
+        side.process().failsMappings = true;
+        List<Runnable> reads = List.of(
+                () -> store.get(key),
+                () -> store.read(key, (bytes, version) -> version),
+                () -> store.compareAndSet(key, 1L << 40, key),
+                () -> store.range(key, null).first());
+        run.ledger.make(Check.DAMAGE_REPORTED, () -> {
+            for (Runnable read : run.configuration.coldPercent() == 0 ? reads : List.<Runnable>of()) {
+                String message = assertThrows(StoreIOException.class, read::run).getMessage();
+                assertTrue(message.contains("cannot be read"), message);
+            }
+            assertEquals(List.of(), heard);
+        });
+        side.process().failsMappings = false;
+        side.check();
+    }
+
+    /** Damage seals its segment at once. Dead damage is mended in the merge window, with pauses after failures. */
+    private void awaitWindow() {
+        LocalTime later = run.timeOfDay().plusHours(1);
+        side.options = side.options.mergePolicy(PolicyDrill.LAX.within(later, later.plusHours(1)));
+        side.reopen();
+        side.putBatch(0, 2, 100);
+        Stored victim = side.newest(0);
+        victim.damageIn(side.files);
+        run.ledger.make(Check.DEAD_DAMAGE, () -> {
+            assertThrows(CorruptionException.class, () -> side.read(side.store(), 0));
+            run.idle(Duration.ofSeconds(5));
+            assertTrue(Disks.isSealed(side.files, victim.file()));
+            side.put(0, 10);
+            run.idle(Duration.ofSeconds(10));
+            assertTrue(side.files.has(victim.file()), "a merge runs outside its window");
+            AtomicInteger attempts = new AtomicInteger();
+            side.process().refusesToCreate = name -> name.endsWith(".seg")
+                    && Thread.currentThread().getName().equals("stave-damage")
+                    && attempts.incrementAndGet() > 0;
+            run.scheduler.shiftClock(Duration.ofHours(1).toMillis());
+            run.idle(Duration.ofSeconds(50));
+            assertEquals(5, attempts.get());
+            side.process().refusesToCreate = name -> false;
+            run.idle(Duration.ofSeconds(30));
+            assertFalse(side.files.has(victim.file()));
         });
         side.check();
     }

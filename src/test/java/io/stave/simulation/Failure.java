@@ -59,7 +59,7 @@ record Failure(Scenario scenario, Simulation.Result result) {
     private String place() {
         return Stream.iterate(result.failure(), Objects::nonNull, Throwable::getCause)
                 .flatMap(cause -> Stream.of(cause.getStackTrace()))
-                .filter(frame -> String.valueOf(frame.getFileName()).endsWith("Drill.java"))
+                .filter(frame -> String.valueOf(frame.getFileName()).matches("(.*Drill|Operator)[.]java"))
                 .filter(frame -> !frame.getMethodName().equals("run"))
                 .map(frame -> "\nIn " + frame.getMethodName() + " (" + frame.getFileName() + ":" + frame.getLineNumber()
                         + ")")

@@ -1,8 +1,10 @@
 package io.stave.simulation;
 
 import static io.stave.simulation.SideStore.SYNC;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -23,6 +25,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Transactions that overlap with other writes, pending or failed, commit exactly if their isolation allows it. */
 final class IsolationDrill {
@@ -56,7 +59,11 @@ final class IsolationDrill {
                             drill::watchManyRanges,
                             drill::keepChangingExpiry,
                             drill::changeValueDuringCall,
-                            drill::dropTogether));
+                            drill::dropTogether,
+                            drill::limitRanges,
+                            drill::readManyPending,
+                            drill::readLongPending,
+                            drill::nestFunctions));
         }
     }
 
@@ -242,5 +249,80 @@ final class IsolationDrill {
             }
             assertEquals(!overlaps, commits(handle));
         }
+    }
+
+    /** The ranges of a transaction may take 64 MiB, counted with their bounds and the last key of each. */
+    private void limitRanges() {
+        byte[] key = new byte[1_000];
+        side.store().put(key, key);
+        byte[] from = new byte[500];
+        byte[] to = new byte[1_001];
+        int[] ranges = {0};
+        IllegalArgumentException refusal =
+                assertThrows(IllegalArgumentException.class, () -> side.store().runInTransaction(transaction -> {
+                    for (; ranges[0] < 20_000; ranges[0]++) {
+                        assertNotNull(transaction.range(from, to).first());
+                    }
+                }));
+        assertEquals(
+                (64 << 20) / (400 + 2 * (from.length + to.length + key.length)), ranges[0], 10, refusal::getMessage);
+    }
+
+    /** A scan sees pending writes even if they are too many to be sorted. */
+    private void readManyPending() {
+        CompletableFuture<?> held = holdTheLog();
+        int count = run.either(dice) ? 4_000 : 4_200;
+        Batch batch = new Batch();
+        IntStream.range(0, count).forEach(i -> batch.put(new byte[] {1, (byte) (i >> 8), (byte) i}, new byte[0]));
+        CompletableFuture<?> pending = side.store().applyAsync(batch, SYNC);
+        side.store().runInTransaction(transaction -> {
+            assertEquals(count, transaction.prefix(new byte[] {1}).count());
+            assertEquals(count > 4_096, side.store().contains(new byte[] {1, 0, 0}), "the scan has waited");
+        });
+        Stream.of(held, pending).forEach(Simulation::join);
+    }
+
+    /** A pending blob or long value is not copied under the writers' lock, so a function waits for it. */
+    private void readLongPending() {
+        boolean isBlob = run.either(dice);
+        side.options = side.options.blobThreshold(isBlob ? 1_000 : 1 << 20);
+        side.reopen();
+        byte[] value = side.value(isBlob ? 2_000 : 300_000);
+        CompletableFuture<?> held = holdTheLog();
+        CompletableFuture<?> pending = run.scheduler.start(() -> side.put(0, value, SYNC));
+        run.idle(Duration.ofMillis(300));
+        side.store().runInTransaction(transaction -> {
+            assertTrue(transaction.contains(side.keys.key(0)));
+            assertEquals(10, side.store().get(side.keys.key(0)).length, "a lookup has waited");
+            assertArrayEquals(value, transaction.get(side.keys.key(0)));
+            assertArrayEquals(value, side.store().get(side.keys.key(0)));
+        });
+        Stream.of(held, pending).forEach(Simulation::join);
+    }
+
+    /** A direct write from an inner function counts against the outer one, unless it leaves the key as it was read. */
+    private void nestFunctions() {
+        Stave store = side.store();
+        byte[] key = {1};
+        AtomicInteger attempts = new AtomicInteger();
+        store.runInTransaction(transaction -> {
+            assertNull(transaction.get(key));
+            store.put(key, key);
+            store.delete(key);
+            if (attempts.incrementAndGet() < 4) { // a conflict with another thread
+                assertNotNull(transaction.get(side.keys.key(0)));
+                Simulation.join(run.scheduler.start(() -> side.put(0, 10)));
+            }
+            transaction.put(new byte[1], key);
+        });
+        assertThrows(
+                IllegalStateException.class,
+                () -> store.runInTransaction(outer -> {
+                    assertNotNull(outer.get(side.keys.key(0)));
+                    store.runInTransaction(inner -> side.put(0, 10));
+                    assertTrue(attempts.incrementAndGet() < 10, "the function is repeated without end");
+                    outer.put(new byte[1], key);
+                }));
+        side.check();
     }
 }

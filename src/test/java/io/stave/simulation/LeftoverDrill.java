@@ -178,6 +178,7 @@ final class LeftoverDrill {
             assertTrue(store.health().describe().contains(output), store.health()::describe);
             IntStream.range(0, 30).forEach(i -> store.put(new byte[1], new byte[400]));
         }
+        assertTrue(Disks.manifest(restored).isTidy(), "the close takes it for the store's own garbage");
         assertArrayEquals(Disks.read(side.files, output), Disks.read(restored, output));
         assertFalse(restored.has(SegmentNames.segment(1 << 20)), "a torn header stays");
     }

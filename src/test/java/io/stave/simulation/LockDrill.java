@@ -40,7 +40,9 @@ final class LockDrill {
             LockDrill drill = new LockDrill(run, dice, side);
             side.open();
             side.putAll(10);
-            run.ledger.make(Check.REFUSAL, run.inTurn(dice, drill::trustOwner, drill::outwaitReader, drill::loseLock));
+            run.ledger.make(
+                    Check.REFUSAL,
+                    run.inTurn(dice, drill::trustOwner, drill::outwaitReader, drill::loseLock, drill::awaitSuccessor));
         }
     }
 
@@ -94,5 +96,25 @@ final class LockDrill {
         assertThrows(StoreFailedException.class, () -> side.put(0, new byte[1], SYNC));
         side.close();
         assertFalse(new String(Disks.read(side.files, "OWNER"), StandardCharsets.UTF_8).startsWith("pid="));
+    }
+
+    /** A reader waits for a new holder of the lock to say who it is. A successor's unsynced log is final. */
+    private void awaitSuccessor() {
+        int kind = run.inTurn(3, dice);
+        side.kill();
+        long pid = ProcessHandle.current().parent().orElseThrow().pid();
+        String stale = "pid=" + pid + "\nstarted=" + (kind == 2 ? ProcessStart.of(pid) : "an earlier time");
+        try (Closeable unused = side.files.tryLock("LOCK")) {
+            side.files.damage("OWNER", (kind == 0 ? "" : stale).getBytes(StandardCharsets.UTF_8));
+            long[] expected = kind == 2 ? new long[KEYS] : side.versions;
+            CompletableFuture<?> read = run.scheduler.start(() -> side.assertHolds(side.files, expected));
+            run.idle(Duration.ofMillis(50));
+            assertEquals(kind == 2, read.isDone(), "the reader has opened");
+            String owner = "generation=" + Disks.manifest(side.files).generation();
+            side.files.damage("OWNER", owner.getBytes(StandardCharsets.UTF_8));
+            Simulation.join(read);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 }

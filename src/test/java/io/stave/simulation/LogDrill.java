@@ -68,7 +68,8 @@ final class LogDrill implements StoreListener {
                             drill::failSeals,
                             drill::loseFile,
                             drill::useUpVersions,
-                            drill::failBackgroundFsync));
+                            drill::failBackgroundFsync,
+                            drill::overwriteFewKeys));
         }
     }
 
@@ -345,5 +346,14 @@ final class LogDrill implements StoreListener {
                 .applied());
         Simulation.join(failing);
         side.check();
+    }
+
+    /** A hint grows with the keys of its segment, not with its records. */
+    private void overwriteFewKeys() {
+        openWithLongSegments();
+        IntStream.range(0, 2_000).forEach(i -> side.put(i % 4, 1));
+        side.seal();
+        int length = Disks.read(side.files, DamagedFiles.hint(side.newest(0).file())).length;
+        assertTrue(length < 600, () -> length + " bytes");
     }
 }

@@ -156,10 +156,11 @@ final class MendDrill {
             int key = dice.of(2, 5, 15);
             Stored victim = side.newest(key);
             SimulatedDirectory files = copy(hasManifest);
-            IntStream offsets = destroyed
-                    ? IntStream.range(victim.record().offset(), victim.end())
-                    : IntStream.of(dice.of(victim.record().offset(), victim.end() - 1));
-            offsets.forEach(offset -> files.flip(victim.file(), offset));
+            if (destroyed) {
+                victim.destroyIn(files);
+            } else {
+                files.flip(victim.file(), dice.of(victim.record().offset(), victim.end() - 1));
+            }
             if (!hasHint) {
                 Disks.delete(files, DamagedFiles.hint(victim.file()));
             }

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
@@ -49,7 +50,8 @@ final class PaceDrill implements StoreListener {
                             drill::tombstones,
                             drill::dying,
                             drill::failing,
-                            drill::wakeForGarbage));
+                            drill::wakeForGarbage,
+                            drill::yieldToCalls));
             side.check();
         }
     }
@@ -277,5 +279,30 @@ final class PaceDrill implements StoreListener {
         assertEquals(5, deletions.size());
         IntStream.range(1, 5)
                 .forEach(i -> assertEquals(500, deletions.get(i) - deletions.get(i - 1), 50, deletions::toString));
+    }
+
+    /** With little garbage, a round works an eighth of the time while the store is in use, and all of it otherwise. */
+    private void yieldToCalls() {
+        boolean inUse = run.either(dice);
+        side.options = side.options.segmentLength(4 << 20).blobThreshold(1 << 20);
+        side.open();
+        side.putAll(10_000);
+        IntStream.range(0, 40).forEach(side::delete);
+        AtomicInteger reads = new AtomicInteger();
+        side.atOpen = process -> process.onRead = name -> {
+            if (name.endsWith(".seg") && Thread.currentThread().getName().equals("stave-merge")) {
+                reads.incrementAndGet();
+                run.scheduler.sleep(Duration.ofMillis(200).toNanos());
+            }
+        };
+        reopen(PolicyDrill.LAX.segmentDeadRatio(0.05));
+        while (rounds.isEmpty()) {
+            if (inUse) {
+                side.store().contains(new byte[1]);
+            }
+            run.idle(Duration.ofMillis(50));
+        }
+        double slowdown = rounds.get(0).duration().toMillis() / (200.0 * reads.get());
+        assertEquals(inUse ? 7 : 1, slowdown, inUse ? 2 : 0.5);
     }
 }

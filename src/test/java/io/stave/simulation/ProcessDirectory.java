@@ -14,6 +14,7 @@ import io.stave.engine.lock.LockOrder;
 import io.stave.engine.segments.StoreFiles;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -24,6 +25,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -64,6 +66,12 @@ final class ProcessDirectory implements StoreDirectory {
 
     /** The same for a write, which then exceeds a quota: the disk still reports free space. */
     Predicate<String> refusesToWrite = name -> false;
+
+    /** Whether an access to a mapped segment fails, as it does after a SIGBUS. */
+    boolean failsMappings;
+
+    /** Whether an allocation of off-heap memory fails. */
+    BooleanSupplier refusesMemory = () -> false;
 
     @Nullable
     String identity;
@@ -330,6 +338,9 @@ final class ProcessDirectory implements StoreDirectory {
 
     @Override
     public Mapping allocate(long bytes) {
+        if (refusesMemory.getAsBoolean()) {
+            throw new UncheckedIOException(new IOException("Cannot allocate memory"));
+        }
         Mapping memory = disk.allocate(bytes);
         return hold(new Memory(memory), "memory");
     }
@@ -468,6 +479,9 @@ final class ProcessDirectory implements StoreDirectory {
         public ByteBuffer buffer() {
             ByteBuffer buffer = mapping.buffer();
             hardware.readMapping();
+            if (failsMappings && open.getOrDefault(this, "").endsWith(".seg")) {
+                throw new InternalError("a fault occurred in an unsafe memory access operation");
+            }
             return buffer;
         }
 

@@ -267,7 +267,8 @@ final class Promises {
             before = after;
             run.idle(Duration.ofSeconds(3));
             after = run.store().peekStats();
-        } while (after.space().diskBytes() < before.space().diskBytes());
+        } while (run.host.options().mergePolicy().isAutomatic()
+                && after.space().diskBytes() < before.space().diskBytes());
     }
 
     private void checkIdleStore(Dice dice) {

@@ -264,6 +264,10 @@ final class RebuildDrill {
         RepairPlan plan = repairer.repair(files);
         assertTrue(plan.damages().isEmpty() && !plan.hasLosses(), plan::toString);
         repairer.assertRepaired(files, side.versions);
+        assertWarns(
+                true,
+                "segments are missing",
+                repairer.repair(without(side.newest(KEYS - 1).file())));
     }
 
     /** Its header and the second copy of its dictionary can be restored. */

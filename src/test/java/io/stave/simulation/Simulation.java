@@ -40,6 +40,9 @@ final class Simulation {
     /** Each checkpoint keeps several copies of the store on the heap. */
     private static final long MAX_DISK_BYTES = 16 << 20;
 
+    /** In a young process, the sum of two times passes for their difference. */
+    private static final int MAX_PROCESS_SECONDS = 1 << 30;
+
     private static final int MAX_REAL_COPIES = 4;
     private static final int MAX_COMBINATIONS = 20;
 
@@ -97,8 +100,11 @@ final class Simulation {
     private Simulation(Scenario scenario) {
         this.scenario = scenario;
         this.configuration = scenario.configuration();
-        this.scheduler =
-                new VirtualScheduler(configuration.switchRate(), configuration.stallRate(), configuration.processors());
+        this.scheduler = new VirtualScheduler(
+                configuration.switchRate(),
+                configuration.stallRate(),
+                configuration.processors(),
+                TimeUnit.SECONDS.toNanos(new Dice(~scenario.seed()).upTo(MAX_PROCESS_SECONDS) - 1));
         this.hardware = new Hardware(this);
         this.keys = new KeyUniverse(configuration.shape(), configuration.keys());
         this.history = new History(keys.count());

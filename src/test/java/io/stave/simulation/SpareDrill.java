@@ -91,11 +91,8 @@ final class SpareDrill {
         side.seal();
         side.delete(5);
         long replaced = side.put(1, 10);
-        side.seal();
         String later = side.newest(1).file();
-        SimulatedDirectory before = side.copy();
-        side.store().merge();
-        side.close();
+        SimulatedDirectory before = merge();
         String output = side.newest(7).file();
         SimulatedDirectory files = side.copyWithout(output, DamagedFiles.hint(output));
         Disks.deleteIf(!complete, before, later);
@@ -116,10 +113,7 @@ final class SpareDrill {
         byte[] value = side.value(dice.of(10, BLOB_LENGTH));
         side.put(5, value, WriteOptions.defaults().timeToLive(Duration.ofSeconds(1)));
         side.versions[5] = 0;
-        side.seal();
-        SimulatedDirectory before = side.copy();
-        side.store().merge();
-        side.close();
+        SimulatedDirectory before = merge();
         String output = side.newest(7).file();
         SimulatedDirectory files = side.copyWithout(DamagedFiles.hint(output));
         Disks.list(before, ".seg").stream()

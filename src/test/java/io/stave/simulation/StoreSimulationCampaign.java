@@ -39,8 +39,8 @@ class StoreSimulationCampaign {
         if (only == null && seconds >= SECONDS_TO_REACH_EVERYTHING) {
             assertEquals(List.of(), campaign.missing(), "the checks, milestones and operations that are too rare");
         } else {
-            System.out.println(campaign.missing().size() + " checks, milestones and operations were rare or missing."
-                    + " Only a whole campaign of " + SECONDS_TO_REACH_EVERYTHING + " s or more must reach them all.");
+            System.out.println("Rare or missing, which fails only a whole campaign of " + SECONDS_TO_REACH_EVERYTHING
+                    + " s or more: " + (only == null ? campaign.missing() : "all that other operations reach"));
         }
     }
 

@@ -2,9 +2,11 @@ package io.stave.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertIterableEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertThrowsExactly;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.engine.support.TestProperties;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
@@ -16,12 +18,12 @@ import org.junit.jupiter.api.Test;
 /** A sample of the simulation. {@link StoreSimulationCampaign} runs any number of seeds. */
 class StoreSimulationTest {
 
-    private static final long FIRST_SEED = 1_000 * Long.getLong("stave.crash.seed", 1);
+    private static final long FIRST_SEED = 1_000 * TestProperties.seed(1);
 
     /** CI derives this from the commit, so that it keeps trying new runs. */
-    static final long FRESH_SEED = Long.getLong("stave.simulation.seed", FIRST_SEED + 500);
+    static final long FRESH_SEED = TestProperties.number("stave.simulation.seed", FIRST_SEED + 500);
 
-    private static final int RUNS = System.getProperty("proof") == null ? 400 : 4000;
+    private static final int RUNS = System.getProperty("proof") == null ? 450 : 4000;
 
     /** Each of these is reached by at least a fifth of the runs that are not drills. */
     private static final Set<Milestone> COMMON = EnumSet.of(
@@ -76,5 +78,26 @@ class StoreSimulationTest {
                 needed,
                 Failure.shrink(whole, scenario -> scenario.steps().containsAll(needed))
                         .steps());
+    }
+
+    @Test
+    void failureOfADrillNamesItsLineAndHowToRepeatIt() {
+        Scenario scenario = Scenario.of(12).with(List.of());
+        Simulation.Result result = Simulation.run(scenario, (run, dice) -> {
+            run.lie = store -> run.host.store();
+            Operation.STOP_DRILL.run(run, dice);
+        });
+        String message = new Failure(scenario, result).toError().getMessage();
+        assertTrue(message.contains("(StopDrill.java:") && message.contains("-Dstave.simulation=12:"), message);
+    }
+
+    @Test
+    void malformedNumberIsRejected() {
+        System.setProperty("stave.test.malformed", "1h");
+        try {
+            assertThrows(IllegalArgumentException.class, () -> TestProperties.number("stave.test.malformed", 0));
+        } finally {
+            System.clearProperty("stave.test.malformed");
+        }
     }
 }

@@ -115,6 +115,12 @@ final class TombstoneDrill implements StoreListener {
         side.seal();
         side.versions[key] = 0;
         run.idle(Duration.ofSeconds(10));
+        if (run.either(dice)) { // the image lacks the key, so the next process does not see it expire
+            side.settings = side.settings.withImageKeys(2);
+            side.reopen();
+            run.idle(Duration.ofSeconds(10));
+            side.reopen();
+        }
         assertEquals(
                 shadows ? 1 : 0, side.store().merge(segmentsAfter(version - 1)).tombstonesKept());
         assertTrue(shadows || side.store().changes(new byte[0]).since() >= version);

@@ -64,11 +64,13 @@ final class TornLogDrill {
         }
     }
 
+    private static List<Stored> unsealedRecords(DamagedFiles log) {
+        return log.all().filter(record -> !log.listed(record.file()).isSealed()).toList();
+    }
+
     private void damage() {
         DamagedFiles log = new DamagedFiles(run, dice, side, side.files);
-        List<Stored> records = log.all()
-                .filter(record -> !log.listed(record.file()).isSealed())
-                .toList();
+        List<Stored> records = unsealedRecords(log);
         int index = dice.below(records.size());
         Stored victim = records.get(index);
         if (victim.sequence() == 0) {
@@ -104,9 +106,7 @@ final class TornLogDrill {
     /** A repair keeps the segments behind a missing one only if they show that it had been fsynced. */
     private void loseSegment() {
         DamagedFiles log = new DamagedFiles(run, dice, side, side.files);
-        List<Stored> records = log.all()
-                .filter(record -> !log.listed(record.file()).isSealed())
-                .toList();
+        List<Stored> records = unsealedRecords(log);
         String name = dice.among(records).file();
         boolean synced = records.stream()
                 .filter(record -> record.file().compareTo(name) > 0)
@@ -126,9 +126,7 @@ final class TornLogDrill {
     /** That loses no record, unless the link is lost too, and no fsync shows that the log has reached the segment. */
     private void damageHeader() {
         DamagedFiles log = new DamagedFiles(run, dice, side, side.files);
-        List<Stored> records = log.all()
-                .filter(record -> !log.listed(record.file()).isSealed())
-                .toList();
+        List<Stored> records = unsealedRecords(log);
         String name = dice.among(records).file();
         Stored first = log.segments.get(name).get(0);
         boolean losesLink = run.either(dice) && first.sequence() == 0 && first.kind() != RecordKind.SYNC_MARKER;

@@ -90,7 +90,8 @@ final class UpdateDrill {
                             drill::startDuringLoad,
                             drill::mendFirst,
                             drill::replaceDamagedBlob,
-                            drill::corruptCopy));
+                            drill::corruptCopy,
+                            drill::readLittle));
         }
     }
 
@@ -448,5 +449,20 @@ final class UpdateDrill {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /**
+     * An update knows the live blobs without reading the records that it keeps. Only a read would find their damage.
+     */
+    private void readLittle() {
+        side.put(0, BLOB_LENGTH);
+        side.reopen();
+        SimulatedDirectory files = side.checkpoint();
+        Stored record = side.newest(1);
+        record.damageIn(files);
+        side.checkpoint(
+                run.host.access(files), CheckpointOptions.defaults().link(false).verify(false));
+        record.damageIn(files);
+        side.assertHolds(files, side.versions);
     }
 }

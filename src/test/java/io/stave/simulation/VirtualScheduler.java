@@ -53,6 +53,7 @@ final class VirtualScheduler {
     private final double switchRate;
     private final double stallRate;
     private final int processors;
+    private final long origin;
     private final List<Actor> actors = new ArrayList<>();
     private final Deque<Actor> unused = new ArrayDeque<>();
     private final List<Actor> ready = new ArrayList<>();
@@ -72,8 +73,10 @@ final class VirtualScheduler {
     /**
      * @param switchRate the probability that a thread loses its turn where it can
      * @param stallRate the probability that it then does not run for up to 130 ms
+     * @param origin the first reading of the monotonic clock, which is the age of the process
      */
-    VirtualScheduler(double switchRate, double stallRate, int processors) {
+    VirtualScheduler(double switchRate, double stallRate, int processors, long origin) {
+        this.origin = origin;
         this.switchRate = switchRate;
         this.stallRate = stallRate;
         this.processors = processors;
@@ -321,7 +324,7 @@ final class VirtualScheduler {
         @Override
         protected long nanoTime() {
             now += CLOCK_READ_NANOS;
-            return now;
+            return origin + now;
         }
 
         @Override
