@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static io.stave.simulation.VirtualScheduler.runsOn;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -58,7 +59,7 @@ final class BacklogDrill {
 
     private void slowDownMerges(ProcessDirectory process) {
         process.beforeSegmentSync = () -> {
-            boolean merges = Thread.currentThread().getName().equals("stave-merge");
+            boolean merges = runsOn("stave-merge");
             for (long i = 0; merges && i < MERGE_TIME.toSeconds() && !process.isDead(); i += 10) {
                 run.scheduler.sleep(Duration.ofSeconds(10).toNanos());
             }
@@ -169,7 +170,7 @@ final class BacklogDrill {
         side.settings = side.settings.withImageKeys(2);
         side.atOpen = process -> {
             slowDownMerges(process);
-            process.refusesToCreate = name -> Thread.currentThread().getName().equals("stave-image");
+            process.refusesToCreate = name -> runsOn("stave-image");
         };
         side.options = side.options.compression(Compression.ZSTD);
         int[] next = {0};

@@ -15,8 +15,6 @@ import io.stave.Snapshot;
 import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.StoreClosedException;
-import io.stave.WriteOptions;
-import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.io.CrashState;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -27,7 +25,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.IntStream;
 
 /** Streams and uploads values, and knows after each call which blob files must exist. */
 final class BlobDrill {
@@ -65,7 +62,6 @@ final class BlobDrill {
                                     drill::retry,
                                     drill::failCondition,
                                     drill::closeDuringPut,
-                                    drill::expireMany,
                                     drill::pin)
                             .run();
                     run.idle(Duration.ofSeconds(2));
@@ -293,23 +289,6 @@ final class BlobDrill {
         side.open();
     }
 
-    /** A sweep writes their tombstones in batches. */
-    private void expireMany() {
-        int count = dice.oneIn(20) ? 300 : 3;
-        WriteOptions brief = WriteOptions.defaults().timeToLive(Duration.ofMinutes(5));
-        IntStream.range(0, count).forEach(i -> side.store()
-                .put(new byte[] {-1, (byte) (i >> 8), (byte) i}, new byte[threshold + 1], brief));
-        long before = side.store().put(new byte[] {-1}, new byte[0]);
-        run.scheduler.shiftClock(Duration.ofMinutes(5).toMillis());
-        side.reopen();
-        run.idle(Duration.ofSeconds(5));
-        assertEquals(
-                count,
-                side.records(side.files).stream()
-                        .filter(record -> record.kind() == RecordKind.TOMBSTONE && record.sequence() > before)
-                        .count());
-    }
-
     private void pin() {
         run.log("replace a blob that a snapshot has");
         int key = side.anyKey();
@@ -318,7 +297,7 @@ final class BlobDrill {
             side.put(key, 10);
             run.idle(Duration.ofSeconds(2));
             assertEquals(version, side.read(snapshot, key));
-            assertEquals(threshold + 1, side.store().stats().blobs().pinnedBytes());
+            assertEquals(threshold + 1, side.stats().blobs().pinnedBytes());
         }
     }
 }

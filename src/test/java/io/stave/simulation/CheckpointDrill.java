@@ -335,8 +335,7 @@ final class CheckpointDrill {
         try (Stave store = side.open(restored.afterCrash(CrashState.syncedOnly()))) {
             side.assertHolds(store, side.versions);
             assertEquals(hasImage, store.recoveryReport().keydirRestored());
-            assertTrue(
-                    store.put(new byte[1], new byte[1]) > side.store().stats().lastVersion() - (side.drops ? KEYS : 0));
+            assertTrue(store.put(new byte[1], new byte[1]) > side.stats().lastVersion() - (side.drops ? KEYS : 0));
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static io.stave.simulation.VirtualScheduler.runsOn;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -75,7 +76,7 @@ final class CompressionDrill {
     }
 
     private void assertCompressedTo(double share) {
-        Stats stats = side.store().stats();
+        Stats stats = side.stats();
         assertTrue(stats.space().liveBytes() < share * stats.keys() * VALUE_LENGTH, stats.segments()::toString);
     }
 
@@ -125,9 +126,7 @@ final class CompressionDrill {
         }
         assertCompressedTo(0.5);
         assertEquals(1, dictionaries());
-        assertTrue(
-                side.store().stats().segments().size() <= 4,
-                side.store().stats().segments()::toString);
+        assertTrue(side.stats().segments().size() <= 4, side.stats().segments()::toString);
         IntStream.range(0, 280).forEach(side::delete);
         run.idle(SETTLE);
         assertCompressedTo(0.5);
@@ -145,8 +144,8 @@ final class CompressionDrill {
             run.idle(SETTLE);
         }
         assertCompressedTo(0.5);
-        Stats.Merges before = side.store().stats().merges();
-        assertTrue(before.bytesWritten() < 4 * side.store().stats().space().diskBytes(), before::toString);
+        Stats.Merges before = side.stats().merges();
+        assertTrue(before.bytesWritten() < 4 * side.stats().space().diskBytes(), before::toString);
         long changes = run.hardware.changes();
         run.idle(Duration.ofMinutes(5));
         assertEquals(changes, run.hardware.changes(), "an idle store changes files");
@@ -160,7 +159,7 @@ final class CompressionDrill {
         put(0, 128, key -> 0);
         side.seal();
         run.idle(SETTLE);
-        assertEquals(0, side.store().stats().merges().count());
+        assertEquals(0, side.stats().merges().count());
         ready.set(true);
         run.idle(SETTLE);
         assertCompressedTo(0.5);
@@ -169,7 +168,7 @@ final class CompressionDrill {
         side.reopen();
         run.idle(SETTLE);
         assertEquals(0, dictionaries());
-        assertTrue(side.store().stats().space().liveBytes() > 128 * VALUE_LENGTH);
+        assertTrue(side.stats().space().liveBytes() > 128 * VALUE_LENGTH);
     }
 
     /** Values that are deleted or have expired before the first merge do not get into its dictionary. */
@@ -203,7 +202,7 @@ final class CompressionDrill {
             side.put(key, value, WriteOptions.defaults());
         }
         side.store().merge();
-        Stats.Space space = side.store().stats().space();
+        Stats.Space space = side.stats().space();
         assertTrue(space.diskBytes() < KEYS * 9_000 / 10, space::toString);
         assertTrue(side.store().merge().isEmpty(), "a second merge has work");
     }
@@ -216,7 +215,7 @@ final class CompressionDrill {
             side.checkpoint();
         }
         assertEquals(1, side.store().merge().outputs().size());
-        Stats.Space space = side.store().stats().space();
+        Stats.Space space = side.stats().space();
         assertTrue(space.diskBytes() < 0.6 * 108 * VALUE_LENGTH, space::toString);
         run.idle(Duration.ofSeconds(2));
         assertEquals(1, dictionaries());
@@ -230,13 +229,13 @@ final class CompressionDrill {
             random.nextBytes(templates[0]);
             put(key, key + 1, any -> 0);
         }
-        long before = side.store().stats().space().liveBytes();
+        long before = side.stats().space().liveBytes();
         side.put(100, new byte[1 << 20], WriteOptions.defaults());
         side.put(101, new byte[(1 << 20) + 1], WriteOptions.defaults());
         side.store().merge();
         run.idle(Duration.ofSeconds(2));
         assertEquals(0, dictionaries());
-        assertEquals(before + (1 << 20), side.store().stats().space().liveBytes(), 500);
+        assertEquals(before + (1 << 20), side.stats().space().liveBytes(), 500);
     }
 
     /** Without memory to train a dictionary, a background merge still reclaims garbage. A manual one fails. */
@@ -246,11 +245,11 @@ final class CompressionDrill {
         side.open();
         put(0, 56, key -> 0);
         put(0, 56, key -> 1);
-        side.process().refusesMemory = () -> !Thread.currentThread().getName().equals("stave-seal");
+        side.process().refusesMemory = () -> !runsOn("stave-seal");
         side.seal();
         if (automatic) {
             run.idle(SETTLE);
-            assertEquals(0, side.store().stats().space().deadBytes());
+            assertEquals(0, side.stats().space().deadBytes());
         } else {
             assertThrows(StoreIOException.class, side.store()::merge);
         }

@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static io.stave.simulation.VirtualScheduler.runsOn;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -139,7 +140,7 @@ final class DamageDrill implements StoreListener {
     }
 
     private List<Long> damagedIds(String file) {
-        return side.store().stats().segments().stream()
+        return side.stats().segments().stream()
                 .filter(segment -> segment.damaged() && segment.fileName().equals(file))
                 .map(SegmentStats::id)
                 .toList();
@@ -231,9 +232,13 @@ final class DamageDrill implements StoreListener {
                 () -> store.compareAndSet(key, 1L << 40, key),
                 () -> store.range(key, null).first());
         run.ledger.make(Check.DAMAGE_REPORTED, () -> {
-            for (Runnable read : run.configuration.coldPercent() == 0 ? reads : List.<Runnable>of()) {
-                String message = assertThrows(StoreIOException.class, read::run).getMessage();
-                assertTrue(message.contains("cannot be read"), message);
+            for (Runnable read : reads) {
+                try {
+                    read.run();
+                    assertTrue(run.configuration.coldPercent() > 0, "only a cold page is read without its mapping");
+                } catch (StoreIOException e) {
+                    assertTrue(e.getMessage().contains("cannot be read"), e::toString);
+                }
             }
             assertEquals(List.of(), heard);
         });
@@ -257,9 +262,8 @@ final class DamageDrill implements StoreListener {
             run.idle(Duration.ofSeconds(10));
             assertTrue(side.files.has(victim.file()), "a merge runs outside its window");
             AtomicInteger attempts = new AtomicInteger();
-            side.process().refusesToCreate = name -> name.endsWith(".seg")
-                    && Thread.currentThread().getName().equals("stave-damage")
-                    && attempts.incrementAndGet() > 0;
+            side.process().refusesToCreate =
+                    name -> name.endsWith(".seg") && runsOn("stave-damage") && attempts.incrementAndGet() > 0;
             run.scheduler.shiftClock(Duration.ofHours(1).toMillis());
             run.idle(Duration.ofSeconds(50));
             assertEquals(5, attempts.get());

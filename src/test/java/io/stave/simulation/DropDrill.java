@@ -57,7 +57,7 @@ final class DropDrill {
 
     /** Keys whose segments a merge removes anyway get no tombstones. */
     private void dropMost() {
-        Stats before = side.store().stats();
+        Stats before = side.stats();
         run.log("drop most keys");
         KeyUniverse.Span span = side.keys.between(dice.below(10), KEYS - 1 - dice.below(10));
         if (dice.oneIn(2)) {
@@ -70,14 +70,14 @@ final class DropDrill {
             run.idle(Duration.ofSeconds(10));
         } else {
             MergePlan plan = side.store().planMerge();
-            Stats dropped = side.store().stats();
+            Stats dropped = side.stats();
             MergeReport report = side.store().merge();
-            Stats after = side.store().stats();
+            Stats after = side.stats();
             long freed = dropped.space().diskBytes() - after.space().diskBytes();
             assertEquals(freed, report.bytesReclaimed(), 600.0, "the bytes that a merge reports as reclaimed");
             assertEquals(freed, plan.reclaimableBytes(), 1500.0, "its forecast");
         }
-        Stats after = side.store().stats();
+        Stats after = side.stats();
         assertEquals(0, after.unfinishedDrops());
         assertTrue(after.space().diskBytes() < before.space().diskBytes() / 3, after.space()::toString);
         long tombstones = after.operations().deletes() - before.operations().deletes();
@@ -89,18 +89,18 @@ final class DropDrill {
         long[] seen = side.versions.clone();
         int first = side.anyKey();
         try (Snapshot snapshot = side.store().snapshot()) {
-            long undo = side.store().stats().snapshots().undoBytes();
+            long undo = side.stats().snapshots().undoBytes();
             run.log("drop keys that a snapshot sees");
             side.drop(first, first + dice.upTo(KEYS));
             run.idle(Duration.ofSeconds(5));
             side.store().merge();
             side.assertHolds(snapshot, seen);
-            Stats stats = side.store().stats();
+            Stats stats = side.stats();
             assertEquals(1, stats.unfinishedDrops());
             assertEquals(undo, stats.snapshots().undoBytes());
         }
         run.idle(Duration.ofSeconds(merges() ? 30 : 90));
-        assertEquals(0, side.store().stats().unfinishedDrops());
+        assertEquals(0, side.stats().unfinishedDrops());
     }
 
     /** No merge takes the segment of an unfinished drop, so only a few such segments may wait for a snapshot. */
@@ -114,7 +114,7 @@ final class DropDrill {
             }
             run.idle(Duration.ofSeconds(merges() ? 30 : 90));
             side.assertHolds(snapshot, seen);
-            int waiting = side.store().stats().unfinishedDrops();
+            int waiting = side.stats().unfinishedDrops();
             assertTrue(waiting <= 6, () -> waiting + " drops keep their segments from merges");
         }
     }
@@ -127,6 +127,6 @@ final class DropDrill {
             side.versions[key] = 0;
         }
         run.idle(Duration.ofSeconds(90));
-        assertEquals(0, side.store().stats().unfinishedDrops());
+        assertEquals(0, side.stats().unfinishedDrops());
     }
 }

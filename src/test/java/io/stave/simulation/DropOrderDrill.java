@@ -1,6 +1,7 @@
 package io.stave.simulation;
 
 import static io.stave.simulation.SideStore.BLOB_LENGTH;
+import static io.stave.simulation.VirtualScheduler.runsOn;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -81,7 +82,7 @@ final class DropOrderDrill {
     private AtomicInteger watchReads(Duration each) {
         AtomicInteger reads = new AtomicInteger();
         side.process().onRead = name -> {
-            if (Thread.currentThread().getName().equals("stave-drop")) {
+            if (runsOn("stave-drop")) {
                 reads.incrementAndGet();
                 run.scheduler.sleep(each.toNanos());
             }
@@ -197,6 +198,9 @@ final class DropOrderDrill {
             assertEquals(records + garbage, snapshot.pinnedBytes());
             assertEquals(2 * BLOB_LENGTH, stats().blobs().pinnedBytes());
         }
+        run.idle(Duration.ofSeconds(10));
+        assertEquals(0, stats().space().pinnedBytes());
+        assertEquals(0, stats().blobs().pinnedBytes());
     }
 
     /** A drop waits at 1,024 unfinished ones or 256 KiB of bounds, but not for those of one large batch. */
@@ -212,7 +216,7 @@ final class DropOrderDrill {
             side.seal();
             AtomicBoolean blocked = new AtomicBoolean();
             side.process().onRead = name -> {
-                if (Thread.currentThread().getName().equals("stave-drop") && !blocked.getAndSet(true)) {
+                if (runsOn("stave-drop") && !blocked.getAndSet(true)) {
                     run.scheduler.sleep(Duration.ofSeconds(20).toNanos());
                 }
             };

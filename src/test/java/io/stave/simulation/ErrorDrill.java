@@ -82,7 +82,7 @@ final class ErrorDrill {
             side.reopen();
         }
         side.put(KEYS - 1, 10);
-        assertEquals(0, side.store().stats().operations().asyncBytesInFlight());
+        assertEquals(0, side.stats().operations().asyncBytesInFlight());
     }
 
     private void write() {
@@ -126,7 +126,7 @@ final class ErrorDrill {
         side.store().merge();
         side.assertHolds(side.checkpoint(), side.versions);
         run.idle(Duration.ofSeconds(2));
-        assertEquals(0, side.store().stats().space().pinnedBytes());
+        assertEquals(0, side.stats().space().pinnedBytes());
     }
 
     private void openAndClose() {
@@ -171,6 +171,6 @@ final class ErrorDrill {
         side.putAll(400);
         run.idle(Duration.ofSeconds(70));
         assertEquals(List.of(), side.store().health().problems());
-        assertTrue(side.store().stats().space().deadBytes() < 2 * SideStore.SEGMENT_LENGTH);
+        assertTrue(side.stats().space().deadBytes() < 2 * SideStore.SEGMENT_LENGTH);
     }
 }

@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static io.stave.simulation.VirtualScheduler.runsOn;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -39,8 +40,7 @@ final class ExpiryDrill {
                     .count();
             long start = run.millis();
             Map<String, Integer> sweeps = new TreeMap<>();
-            side.process().onOpen = name ->
-                    sweeps.merge(name, Thread.currentThread().getName().equals("stave-merge") ? 1 : 0, Integer::sum);
+            side.process().onOpen = name -> sweeps.merge(name, runsOn("stave-merge") ? 1 : 0, Integer::sum);
             for (int i = 0; i < 8; i++) {
                 run.idle(Duration.ofSeconds(5));
                 Stats stats = side.store().peekStats();

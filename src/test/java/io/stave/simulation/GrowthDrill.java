@@ -49,7 +49,7 @@ final class GrowthDrill {
     }
 
     private long deadBytes() {
-        return side.store().stats().space().deadBytes();
+        return side.stats().space().deadBytes();
     }
 
     /** Returns the spare bytes. A third of each linked segment is garbage, and all of the first. */
@@ -67,14 +67,14 @@ final class GrowthDrill {
     private void mergeLinked() {
         boolean fits = run.either(dice);
         linkAndDelete(fits ? dice.of(250_000, 350_000) : dice.of(100_000, 180_000));
-        List<SegmentStats> linked = side.store().stats().segments().stream()
+        List<SegmentStats> linked = side.stats().segments().stream()
                 .filter(segment -> volume.isLinked(segment.fileName()))
                 .toList();
         IntStream.range(0, 10).forEach(i -> side.put(0, 2_000));
         run.idle(Duration.ofSeconds(2));
         assertEquals(
                 linked.stream().mapToLong(SegmentStats::length).sum(),
-                side.store().stats().space().linkedBytes());
+                side.stats().space().linkedBytes());
 
         StoreFullException refusal = SmallVolume.refusal(side.store()::merge);
         assertEquals(fits, refusal == null, () -> "a merge of linked segments: " + refusal);

@@ -40,7 +40,7 @@ final class HeapDrill {
     }
 
     private long merges() {
-        return side.store().stats().merges().count();
+        return side.stats().merges().count();
     }
 
     /** A holder that shows no progress would stop counting. */

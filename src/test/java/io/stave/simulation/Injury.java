@@ -114,7 +114,13 @@ final class Injury {
         return held.get(key);
     }
 
-    /** Whether a record from the damaged batch on does. Those go if the log is cut there. */
+    /** Whether a segment had a tombstone of this key. */
+    boolean hadTombstone(String segment, int key) {
+        return segments.getOrDefault(segment, List.of()).stream()
+                .anyMatch(record -> record.kind() == RecordKind.TOMBSTONE && record.hasKeys() && record.first() == key);
+    }
+
+    /** Whether a record from the damaged batch on applies to this key. Those go if the log is cut there. */
     boolean follows(int key) {
         return afterCut.get(key);
     }

@@ -100,7 +100,7 @@ final class LeftoverDrill {
         Disks.delete(side.files, blob);
         side.open();
         assertEquals(!dropped, health().contains(blob), this::health);
-        assertEquals(dropped ? 0 : 1, side.store().stats().damage().blobs());
+        assertEquals(dropped ? 0 : 1, side.stats().damage().blobs());
         side.put(0, 10);
         assertFalse(health().contains(blob), this::health);
     }

@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static io.stave.simulation.VirtualScheduler.runsOn;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -99,7 +100,7 @@ final class LogDrill implements StoreListener {
             }
         }
         run.idle(Duration.ofSeconds(3));
-        Stats stats = side.store().stats();
+        Stats stats = side.stats();
         List<SegmentStats> sealed = stats.segments().stream()
                 .filter(one -> one.state() == SegmentStats.State.SEALED)
                 .toList();
@@ -244,9 +245,8 @@ final class LogDrill implements StoreListener {
         side.open();
         side.put(0, 10);
         AtomicInteger attempts = new AtomicInteger();
-        side.process().refusesToCreate = name -> name.endsWith(refused)
-                && Thread.currentThread().getName().equals("stave-seal")
-                && attempts.incrementAndGet() > 0;
+        side.process().refusesToCreate =
+                name -> name.endsWith(refused) && runsOn("stave-seal") && attempts.incrementAndGet() > 0;
         side.putAll(400);
         run.idle(Duration.ofSeconds(5));
         attempts.set(0);
@@ -314,7 +314,7 @@ final class LogDrill implements StoreListener {
         run.idle(Duration.ofSeconds(2));
         String thread = run.either(dice) ? "stave-seal" : "stave-roll";
         side.process().beforeSegmentSync = () -> {
-            if (Thread.currentThread().getName().equals(thread)) {
+            if (runsOn(thread)) {
                 side.files.failAt(1, Fault.EIO.on(Fault.Call.FORCE));
             }
         };

@@ -1,12 +1,11 @@
 package io.stave.simulation;
 
+import static io.stave.simulation.VirtualScheduler.runsOn;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.MergePolicy;
 import io.stave.MergeReport;
 import io.stave.SegmentStats;
-import io.stave.Stats;
 import io.stave.StoreListener;
 import io.stave.WriteOptions;
 import java.time.Duration;
@@ -61,16 +60,6 @@ final class MergeChoiceDrill implements StoreListener {
         rounds.add(report);
     }
 
-    private void reopen(MergePolicy policy) {
-        run.log("open with " + policy);
-        side.options = side.options.mergePolicy(policy);
-        side.reopen();
-    }
-
-    private Stats stats() {
-        return side.store().stats();
-    }
-
     /** Once the store has enough garbage, the first round takes those with the most, weighted by their age. */
     private void order() {
         side.open();
@@ -83,11 +72,12 @@ final class MergeChoiceDrill implements StoreListener {
             IntStream.range(first, first + Math.min(16, dice.below(most))).forEach(key -> side.put(key, 1));
         }
         side.reopen();
-        List<SegmentStats> segments = stats().segments();
-        double share = (double) stats().space().deadBytes() / stats().space().diskBytes();
+        List<SegmentStats> segments = side.stats().segments();
+        double share =
+                (double) side.stats().space().deadBytes() / side.stats().space().diskBytes();
         boolean isDue = !dice.oneIn(4);
         double limit = share * (isDue ? dice.of(0.97, 0.5) : 1.03);
-        reopen(PolicyDrill.LAX.deadRatio(limit, 0.99));
+        side.reopen(PolicyDrill.LAX.deadRatio(limit, 0.99));
         run.idle(SETTLE);
         assertEquals(
                 isDue ? firstRound(segments, limit / 4) : Set.of(),
@@ -123,11 +113,11 @@ final class MergeChoiceDrill implements StoreListener {
         side.open();
         volume.fill();
         side.seal();
-        List<SegmentStats> full = stats().segments().stream()
+        List<SegmentStats> full = side.stats().segments().stream()
                 .filter(one -> one.liveBytes() > 14_000)
                 .toList();
         List<SegmentStats> chosen = List.of(full.get(0), full.get(1), full.get(full.size() - 2));
-        int[] deletes = {1, 3, 5};
+        int[] deletes = {1, 2, 3}; // the copies of two would not fit into one round
         for (int i = 0; i < deletes.length; i++) {
             SegmentStats segment = chosen.get(i);
             volume.fillers()
@@ -136,9 +126,13 @@ final class MergeChoiceDrill implements StoreListener {
                     .forEach(side::delete);
         }
         LocalTime later = run.timeOfDay().plusHours(5);
-        reopen(PolicyDrill.LAX.deadRatio(0.8, 0.9).within(later, later.plusHours(1)));
+        side.reopen(PolicyDrill.LAX.deadRatio(0.8, 0.9).within(later, later.plusHours(1)));
         run.idle(SETTLE);
-        assertTrue(rounds.get(0).inputs().contains(chosen.get(2).id()), rounds::toString);
+        List<Long> first = rounds.get(0).inputs();
+        assertTrue(
+                first.contains(chosen.get(2).id())
+                        && !first.contains(chosen.get(1).id()),
+                rounds::toString);
         assertTrue(side.files.has(chosen.get(0).fileName()), rounds::toString);
     }
 
@@ -150,8 +144,8 @@ final class MergeChoiceDrill implements StoreListener {
             side.put(key, new byte[key < 2 ? 240_000 : 270_000], WriteOptions.defaults());
         }
         List<Long> small =
-                stats().segments().stream().limit(2).map(SegmentStats::id).toList();
-        reopen(PolicyDrill.LAX.smallSegments(2));
+                side.stats().segments().stream().limit(2).map(SegmentStats::id).toList();
+        side.reopen(PolicyDrill.LAX.smallSegments(2));
         run.idle(SETTLE);
         assertEquals(List.of(small), rounds.stream().map(MergeReport::inputs).toList());
     }
@@ -161,14 +155,14 @@ final class MergeChoiceDrill implements StoreListener {
         side.open();
         side.apply(IntStream.range(0, 100).boxed().toList(), Map.of());
         side.seal();
-        long tombstones = stats().space().tombstoneBytes();
+        long tombstones = side.stats().space().tombstoneBytes();
         boolean counts = run.either(dice);
-        for (int key = 100; stats().space().diskBytes() * (counts ? 0.26 : 0.21) < tombstones; key++) {
+        for (int key = 100; side.stats().space().diskBytes() * (counts ? 0.26 : 0.21) < tombstones; key++) {
             side.put(key, 200);
         }
-        reopen(PolicyDrill.LAX.segmentDeadRatio(0.9));
+        side.reopen(PolicyDrill.LAX.segmentDeadRatio(0.9));
         run.idle(SETTLE);
-        assertEquals(counts ? 0 : tombstones, stats().space().tombstoneBytes());
+        assertEquals(counts ? 0 : tombstones, side.stats().space().tombstoneBytes());
     }
 
     /** Tombstones that had to stay are looked at again once the garbage that they may shadow is reclaimed. */
@@ -179,29 +173,29 @@ final class MergeChoiceDrill implements StoreListener {
             side.seal();
         }
         List<Long> older =
-                stats().segments().stream().limit(4).map(SegmentStats::id).toList();
+                side.stats().segments().stream().limit(4).map(SegmentStats::id).toList();
         side.apply(IntStream.range(0, KEYS / 2).map(i -> 2 * i).boxed().toList(), Map.of());
-        long tombstones = stats().space().tombstoneBytes();
+        long tombstones = side.stats().space().tombstoneBytes();
         AtomicInteger outputs = new AtomicInteger();
         side.atOpen = process -> process.refusesToCreate = name -> {
-            outputs.addAndGet(
-                    name.endsWith(".seg") && Thread.currentThread().getName().equals("stave-merge") ? 1 : 0);
+            outputs.addAndGet(name.endsWith(".seg") && runsOn("stave-merge") ? 1 : 0);
             return false;
         };
         for (int opens = run.either(dice) ? 1 : 2; opens > 0; opens--) { // the second finds nothing to reclaim
             outputs.set(0);
-            reopen(PolicyDrill.LAX.segmentDeadRatio(0.9));
+            side.reopen(PolicyDrill.LAX.segmentDeadRatio(0.9));
             run.idle(Duration.ofMinutes(3));
         }
         assertEquals(1, rounds.size());
-        assertEquals(stats().segments().size(), Disks.list(side.files, ".seg").size());
+        assertEquals(
+                side.stats().segments().size(), Disks.list(side.files, ".seg").size());
         for (long segment : older) {
             assertEquals(1, outputs.get(), "the tombstones are copied again");
-            assertEquals(tombstones, stats().space().tombstoneBytes());
+            assertEquals(tombstones, side.stats().space().tombstoneBytes());
             side.store().merge(List.of(segment));
             side.put(1, 10);
             side.seal();
         }
-        assertEquals(0, stats().space().tombstoneBytes());
+        assertEquals(0, side.stats().space().tombstoneBytes());
     }
 }

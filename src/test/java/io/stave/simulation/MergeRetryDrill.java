@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static io.stave.simulation.VirtualScheduler.runsOn;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -53,10 +54,6 @@ final class MergeRetryDrill {
         }
     }
 
-    private static boolean isMerging() {
-        return Thread.currentThread().getName().equals("stave-merge");
-    }
-
     private void openWithGarbage(MergePolicy policy) {
         side.open();
         IntStream.range(0, 200).forEach(key -> side.put(key, 200));
@@ -76,7 +73,7 @@ final class MergeRetryDrill {
         boolean isFull = run.either(dice);
         Map<String, Long> attempts = new LinkedHashMap<>();
         Predicate<String> refused = name -> {
-            boolean refuses = name.endsWith(".seg") && isMerging();
+            boolean refuses = name.endsWith(".seg") && runsOn("stave-merge");
             return refuses && attempts.computeIfAbsent(name, output -> run.millis()) > 0;
         };
         side.atOpen = process -> {
@@ -89,7 +86,7 @@ final class MergeRetryDrill {
             side.put(200 + i, 450);
         }
         assertEquals(List.of(1L, 2L, 4L, 8L, 16L, 32L, 60L, 60L), secondsBetween(List.copyOf(attempts.values())));
-        assertTrue(side.store().stats().backPressure().totalNanos() < 50_000_000, "writers wait in vain");
+        assertTrue(side.stats().backPressure().totalNanos() < 50_000_000, "writers wait in vain");
         String health = side.store().health().describe();
         assertTrue(health.contains("merging") && !health.contains("merge again"), health);
         assertTrue(attempts.keySet().stream().noneMatch(side.files::has), "an output stays");
@@ -105,7 +102,7 @@ final class MergeRetryDrill {
         String name = side.newest(1).file();
         List<Long> attempts = new ArrayList<>();
         side.atOpen = process -> process.onOpen = opened -> {
-            if (opened.equals(name) && isMerging() && attempts.add(run.millis())) {
+            if (opened.equals(name) && runsOn("stave-merge") && attempts.add(run.millis())) {
                 process.unreadable.add(name);
             }
         };
@@ -126,7 +123,7 @@ final class MergeRetryDrill {
         side.files.capacity(SmallVolume.BYTES - volume.spare() + 60_000);
         AtomicInteger polls = new AtomicInteger();
         side.options = side.options
-                .compression(Compression.NONE, () -> polls.addAndGet(isMerging() ? 1 : 0) >= 0)
+                .compression(Compression.NONE, () -> polls.addAndGet(runsOn("stave-merge") ? 1 : 0) >= 0)
                 .mergePolicy(MergePolicy.automatic());
         side.reopen();
         run.idle(Duration.ofSeconds(100));

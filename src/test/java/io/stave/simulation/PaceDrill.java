@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static io.stave.simulation.VirtualScheduler.runsOn;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -61,28 +62,18 @@ final class PaceDrill implements StoreListener {
         rounds.add(report);
     }
 
-    private void reopen(MergePolicy policy) {
-        run.log("open with " + policy);
-        side.options = side.options.mergePolicy(policy);
-        side.reopen();
-    }
-
-    private Stats stats() {
-        return side.store().stats();
-    }
-
     /** Each round fills about one output, and the first takes the old segment that has the most garbage. */
     private void rounds() {
         side.open();
         side.putAll(200);
         side.seal();
-        SegmentStats best = stats().segments().get(1);
+        SegmentStats best = side.stats().segments().get(1);
         IntStream.range(0, KEYS)
                 .filter(key -> key % 3 == 0
                         || (side.versions[key] > best.minVersion() + 2 && side.versions[key] <= best.maxVersion()))
                 .forEach(key -> side.put(key, 1));
-        List<SegmentStats> before = stats().segments();
-        reopen(PolicyDrill.LAX.segmentDeadRatio(0.2));
+        List<SegmentStats> before = side.stats().segments();
+        side.reopen(PolicyDrill.LAX.segmentDeadRatio(0.2));
         run.idle(SETTLE);
         assertEquals(
                 best.id(),
@@ -96,14 +87,14 @@ final class PaceDrill implements StoreListener {
             assertTrue(round.bytesWritten() <= SideStore.SEGMENT_LENGTH + 2 * SegmentHeader.LENGTH, round::toString);
             assertFalse(round.duration().isNegative() || round.duration().compareTo(SETTLE) > 0, round::toString);
         }
-        assertEquals(rounds.size(), stats().merges().count());
+        assertEquals(rounds.size(), side.stats().merges().count());
         assertEquals(
                 rounds.stream().mapToLong(MergeReport::bytesRead).sum(),
-                stats().merges().bytesRead());
+                side.stats().merges().bytesRead());
         assertEquals(
                 rounds.stream().mapToLong(MergeReport::bytesWritten).sum(),
-                stats().merges().bytesWritten());
-        assertEquals(0, stats().space().pinnedBytes());
+                side.stats().merges().bytesWritten());
+        assertEquals(0, side.stats().space().pinnedBytes());
         assertTrue(rounds.size() < before.size());
     }
 
@@ -114,22 +105,22 @@ final class PaceDrill implements StoreListener {
         side.open();
         side.putAll(2_000);
         IntStream.range(0, KEYS / 2).forEach(i -> side.put(2 * i, 1));
-        reopen(MergePolicy.automatic().deadBytes(10_000).bytesPerSecond(rate));
+        side.reopen(MergePolicy.automatic().deadBytes(10_000).bytesPerSecond(rate));
         long from = run.millis();
         run.idle(Duration.ofSeconds(2));
-        Stats.Merges merges = stats().merges();
+        Stats.Merges merges = side.stats().merges();
         assertTrue(merges.running() && 2 * merges.bytesWritten() <= 2.2 * rate, merges::toString);
         switch (run.inTurn(4, dice)) {
             case 0 -> side.store().merge();
             case 1 -> side.reopen();
             case 2 -> {
                 IntStream.range(0, 60).forEach(i -> side.put(0, 4_000));
-                assertTrue(stats().backPressure().totalNanos() > 0, "writers outrun the merges");
+                assertTrue(side.stats().backPressure().totalNanos() > 0, "writers outrun the merges");
                 return;
             }
             default -> {
                 run.idle(SETTLE);
-                long moved = 2 * stats().merges().bytesWritten();
+                long moved = 2 * side.stats().merges().bytesWritten();
                 long millis = rounds.stream()
                         .mapToLong(round -> round.duration().toMillis())
                         .sum();
@@ -170,18 +161,20 @@ final class PaceDrill implements StoreListener {
         IntStream.range(0, KEYS).filter(key -> key % 5 < 2).forEach(side::delete);
         side.seal();
         run.idle(Duration.ofMinutes(dice.of(1, 10)));
-        assertTrue(rounds.size() <= 1 && stats().space().tombstoneBytes() > 2_000, rounds::toString);
-        long before = stats().merges().bytesWritten();
+        assertTrue(rounds.size() <= 1 && side.stats().space().tombstoneBytes() > 2_000, rounds::toString);
+        long before = side.stats().merges().bytesWritten();
         for (int i = 0; i < 4; i++) { // other merges give them no reason to be looked at again
             IntStream.range(0, 10).forEach(j -> side.put(2, 350));
             side.seal();
         }
-        assertTrue(stats().merges().bytesWritten() - before < 2_000, rounds::toString);
+        assertTrue(side.stats().merges().bytesWritten() - before < 2_000, rounds::toString);
         IntStream.range(0, KEYS).filter(key -> key % 5 >= 2).forEach(key -> side.put(key, 20));
         side.seal();
         run.idle(SETTLE);
         // No round runs for less than a sixteenth of a segment.
-        assertTrue(stats().space().tombstoneBytes() < SideStore.SEGMENT_LENGTH / 16, stats().segments()::toString);
+        assertTrue(
+                side.stats().space().tombstoneBytes() < SideStore.SEGMENT_LENGTH / 16,
+                side.stats().segments()::toString);
     }
 
     /** A segment whose rest expires within six hours waits, unless the policy has a limit of the user's. */
@@ -202,7 +195,7 @@ final class PaceDrill implements StoreListener {
         side.seal();
         IntStream.range(0, 10).forEach(side::delete);
         MergePolicy usual = MergePolicy.automatic();
-        reopen(kind == 2 ? usual.segmentDeadRatio(0.55) : kind == 3 ? usual.segmentDeadBytes(2_000) : usual);
+        side.reopen(kind == 2 ? usual.segmentDeadRatio(0.55) : kind == 3 ? usual.segmentDeadBytes(2_000) : usual);
         run.idle(SETTLE);
         assertEquals(kind < 4, !rounds.isEmpty(), "the segment is merged in case " + kind);
 
@@ -211,8 +204,11 @@ final class PaceDrill implements StoreListener {
         side.reopen();
         run.idle(SETTLE);
         assertEquals(
-                LongStream.of(side.versions).filter(version -> version != 0).count(), stats().keys());
-        assertTrue(kind == 1 || stats().space().expiredBytes() == 0, stats().segments()::toString);
+                LongStream.of(side.versions).filter(version -> version != 0).count(),
+                side.stats().keys());
+        assertTrue(
+                kind == 1 || side.stats().space().expiredBytes() == 0,
+                side.stats().segments()::toString);
     }
 
     /** While they fail, they are retried less and less often, leave no file, and show in the health. */
@@ -224,10 +220,9 @@ final class PaceDrill implements StoreListener {
         List<String> segments = Disks.list(side.files, ".seg");
         String refused = dice.of("MANIFEST.tmp", ".seg", ".hint.tmp");
         List<Long> attempts = new ArrayList<>();
-        side.atOpen = process -> process.refusesToCreate = name -> name.endsWith(refused)
-                && Thread.currentThread().getName().equals("stave-merge")
-                && attempts.add(run.millis());
-        reopen(PolicyDrill.LAX.segmentDeadRatio(0.3));
+        side.atOpen = process -> process.refusesToCreate =
+                name -> name.endsWith(refused) && runsOn("stave-merge") && attempts.add(run.millis());
+        side.reopen(PolicyDrill.LAX.segmentDeadRatio(0.3));
         run.idle(Duration.ofMinutes(2));
         IntStream.range(0, 20).forEach(i -> side.put(2 * i + 1, 1)); // wakes the worker during its backoff
         run.idle(Duration.ofMinutes(1));
@@ -249,7 +244,7 @@ final class PaceDrill implements StoreListener {
         assertEquals(List.of(), side.store().health().problems());
         assertFalse(side.files.has(segments.get(0)), "merges do not resume");
         assertEquals(List.of(), Disks.list(side.files, ".tmp"));
-        stats().segments().stream()
+        side.stats().segments().stream()
                 .filter(segment -> segment.state() == SegmentStats.State.SEALED)
                 .forEach(segment ->
                         assertTrue(side.files.has(DamagedFiles.hint(segment.fileName())), segment::toString));
@@ -274,7 +269,9 @@ final class PaceDrill implements StoreListener {
         };
         side.apply(IntStream.range(0, 40).boxed().toList(), Map.of());
         run.idle(Duration.ofMillis(700));
-        assertTrue(stats().space().pinnedBytes() > SideStore.SEGMENT_LENGTH, stats().space()::toString);
+        assertTrue(
+                side.stats().space().pinnedBytes() > SideStore.SEGMENT_LENGTH,
+                side.stats().space()::toString);
         run.idle(SETTLE);
         assertEquals(5, deletions.size());
         IntStream.range(1, 5)
@@ -290,12 +287,12 @@ final class PaceDrill implements StoreListener {
         IntStream.range(0, 40).forEach(side::delete);
         AtomicInteger reads = new AtomicInteger();
         side.atOpen = process -> process.onRead = name -> {
-            if (name.endsWith(".seg") && Thread.currentThread().getName().equals("stave-merge")) {
+            if (name.endsWith(".seg") && runsOn("stave-merge")) {
                 reads.incrementAndGet();
                 run.scheduler.sleep(Duration.ofMillis(200).toNanos());
             }
         };
-        reopen(PolicyDrill.LAX.segmentDeadRatio(0.05));
+        side.reopen(PolicyDrill.LAX.segmentDeadRatio(0.05));
         while (rounds.isEmpty()) {
             if (inUse) {
                 side.store().contains(new byte[1]);

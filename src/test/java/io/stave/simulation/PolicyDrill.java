@@ -81,7 +81,7 @@ final class PolicyDrill {
                 LAX.smallSegments(2 + dice.below(3)));
         open(policy);
         run.idle(SETTLE);
-        Stats after = side.store().stats();
+        Stats after = side.stats();
         run.ledger.make(Check.MERGE_POLICY, () -> {
             assertFalse(exceeds(after, policy, SideStore.SEGMENT_LENGTH), () -> "garbage stays: " + after.segments());
             assertTrue(
@@ -128,11 +128,11 @@ final class PolicyDrill {
                 LAX.deadRatio(0.1, 0.95).within(from, dice.of(from.plusHours(1), from.minusHours(1))));
         side.reopen();
         run.idle(SETTLE);
-        long early = side.store().stats().merges().count();
+        long early = side.stats().merges().count();
         run.idle(SETTLE.multipliedBy(2));
         run.ledger.make(Check.MERGE_POLICY, () -> {
             assertEquals(isOpen, early > 0, "merges before the window opens");
-            assertFalse(exceeds(side.store().stats(), side.options.mergePolicy(), SideStore.SEGMENT_LENGTH));
+            assertFalse(exceeds(side.stats(), side.options.mergePolicy(), SideStore.SEGMENT_LENGTH));
         });
     }
 
@@ -174,7 +174,7 @@ final class PolicyDrill {
         }
         side.seal();
         run.idle(SETTLE);
-        Stats.Space space = side.store().stats().space();
+        Stats.Space space = side.stats().space();
         run.ledger.make(
                 Check.MERGE_POLICY,
                 () -> assertTrue(space.diskBytes() <= 2 * SideStore.SEGMENT_LENGTH, space::toString));

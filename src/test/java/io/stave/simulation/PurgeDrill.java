@@ -67,10 +67,6 @@ final class PurgeDrill {
         }
     }
 
-    private Stats stats() {
-        return side.store().stats();
-    }
-
     /** A drop empties it, even if its keys share its segment or the change feed has to give up its deletes. */
     private void fullDisk() {
         SmallVolume volume = new SmallVolume(run, side);
@@ -104,8 +100,8 @@ final class PurgeDrill {
             side.store().merge();
         }
         run.idle(Duration.ofMinutes(2));
-        assertEquals(0, stats().unfinishedDrops());
-        assertTrue(volume.spare() > 0.75 * SmallVolume.BYTES, stats().space()::toString);
+        assertEquals(0, side.stats().unfinishedDrops());
+        assertTrue(volume.spare() > 0.75 * SmallVolume.BYTES, side.stats().space()::toString);
         side.reopen();
         assertThrows(
                 ChangesLostException.class,
@@ -142,11 +138,11 @@ final class PurgeDrill {
             SmallVolume.refusal(store::merge); // the longer segments have no room for their copies
         } else if (dice.oneIn(2)) {
             run.idle(Duration.ofSeconds(5));
-            assertEquals(0, stats().unfinishedDrops());
+            assertEquals(0, side.stats().unfinishedDrops());
         }
         store.delete(longKeys.getFirst());
         run.idle(Duration.ofSeconds(5));
-        assertEquals(0, stats().unfinishedDrops());
+        assertEquals(0, side.stats().unfinishedDrops());
     }
 
     /** Neither a snapshot nor a fast writer lets more than the limit pile up, except for one batch. */
@@ -171,7 +167,7 @@ final class PurgeDrill {
         }
         Arrays.fill(side.versions, 0, 300, 0);
         run.idle(Duration.ofMinutes(2));
-        assertEquals(0, stats().unfinishedDrops());
+        assertEquals(0, side.stats().unfinishedDrops());
     }
 
     /** A log that is truncated again and again gets few tombstones, and merges do not copy what is dropped next. */
@@ -184,12 +180,14 @@ final class PurgeDrill {
             side.drop(0, end);
             run.idle(Duration.ofMillis(500));
         }
-        Stats during = stats();
+        Stats during = side.stats();
         assertTrue(during.merges().bytesWritten() < 0.25 * 300 * 120, during.merges()::toString);
         assertTrue(during.space().diskBytes() < 2.2 * during.space().liveBytes(), during.space()::toString);
         run.idle(Duration.ofSeconds(30));
-        assertEquals(0, stats().unfinishedDrops());
-        assertTrue(stats().space().deadBytes() < SideStore.SEGMENT_LENGTH, stats().space()::toString);
+        assertEquals(0, side.stats().unfinishedDrops());
+        assertTrue(
+                side.stats().space().deadBytes() < SideStore.SEGMENT_LENGTH,
+                side.stats().space()::toString);
     }
 
     /** Overlapping drops and new puts, with snapshots between them. Each key gets at most a few tombstones. */
@@ -214,9 +212,10 @@ final class PurgeDrill {
             snapshot.close();
         });
         run.idle(Duration.ofSeconds(10));
-        assertEquals(0, stats().unfinishedDrops(), "drops wait for merges that never come");
+        assertEquals(0, side.stats().unfinishedDrops(), "drops wait for merges that never come");
         assertEquals(
-                LongStream.of(side.versions).filter(version -> version != 0).count(), stats().keys());
+                LongStream.of(side.versions).filter(version -> version != 0).count(),
+                side.stats().keys());
         assertEquals(side.liveBlobs(side.files), Disks.list(side.files, ".blob"));
     }
 
@@ -236,11 +235,13 @@ final class PurgeDrill {
                     plan.excluded().stream().anyMatch(one -> one.reason().contains("unfinished drop")), plan::toString);
             assertEquals(plan.reclaimableBytes(), side.store().merge().bytesReclaimed(), 200);
         }
-        long before = stats().space().diskBytes();
+        long before = side.stats().space().diskBytes();
         long reclaimed = side.store().merge().bytesReclaimed();
-        assertEquals(0, stats().unfinishedDrops());
+        assertEquals(0, side.stats().unfinishedDrops());
         assertEquals(
-                side.recordLength(100) + SegmentHeader.LENGTH, stats().space().diskBytes(), 100);
+                side.recordLength(100) + SegmentHeader.LENGTH,
+                side.stats().space().diskBytes(),
+                100);
         assertTrue(reclaimed <= before);
     }
 
@@ -264,7 +265,7 @@ final class PurgeDrill {
         }
         run.idle(Duration.ofSeconds(70));
         assertEquals(List.of(), side.store().health().problems());
-        assertEquals(0, stats().unfinishedDrops());
+        assertEquals(0, side.stats().unfinishedDrops());
     }
 
     /**
@@ -282,18 +283,18 @@ final class PurgeDrill {
             side.putBatch(0, 40, 20);
             side.seal();
         }
-        long rewritten = side.store().stats().segments().stream()
+        long rewritten = side.stats().segments().stream()
                 .filter(segment -> segment.minVersion() == side.versions[0])
                 .findAny()
                 .orElseThrow()
                 .id();
         run.idle(Duration.ofSeconds(10));
-        assertEquals(0, stats().unfinishedDrops());
+        assertEquals(0, side.stats().unfinishedDrops());
         side.drop(0, 40);
         run.idle(Duration.ofSeconds(1));
         side.store().merge(List.of(rewritten));
         run.idle(Duration.ofSeconds(10));
-        assertEquals(0, stats().unfinishedDrops());
+        assertEquals(0, side.stats().unfinishedDrops());
         run.ledger.make(Check.SURVIVORS, () -> side.assertHolds(side.copy(), side.versions));
     }
 
@@ -329,7 +330,7 @@ final class PurgeDrill {
             run.idle(Duration.ofSeconds(20));
             store.merge();
             side.assertHolds(between, seen);
-            assertEquals(1, stats().unfinishedDrops());
+            assertEquals(1, side.stats().unfinishedDrops());
         }
     }
 
@@ -347,7 +348,7 @@ final class PurgeDrill {
         Stats before = side.store().peekStats();
         MergeReport report = side.store().merge();
         if (run.configuration.stallRate() == 0) { // or the background purge can run between these calls
-            assertEquals(before.space().diskBytes() - stats().space().diskBytes(), report.bytesReclaimed(), 250);
+            assertEquals(before.space().diskBytes() - side.stats().space().diskBytes(), report.bytesReclaimed(), 250);
         }
     }
 }

@@ -172,17 +172,14 @@ final class ReaderDrill {
     }
 
     private void follow() {
-        side.store()
-                .changes(new byte[0])
-                .after(side.store().stats().lastVersion())
-                .close();
+        side.store().changes(new byte[0]).after(side.stats().lastVersion()).close();
     }
 
     /** Returns the length of the tombstones that stay. */
     private long mergeAfterDelete(int key) {
         side.delete(key);
         side.store().merge();
-        return side.store().stats().space().tombstoneBytes();
+        return side.stats().space().tombstoneBytes();
     }
 
     /** After an hour the store accepts the new time, so it does not keep the deletes until the old one comes back. */

@@ -66,7 +66,7 @@ final class ReliefDrill {
     }
 
     private long merges() {
-        return side.store().stats().merges().count();
+        return side.stats().merges().count();
     }
 
     /** It starts merges if they can free what it lacks, and only for that much. */
@@ -77,7 +77,7 @@ final class ReliefDrill {
         volume.fillers().filter(key -> key % 2 == 0).forEach(side::delete);
         run.idle(SETTLE);
         long spare = volume.spare();
-        long garbage = side.store().stats().space().deadBytes();
+        long garbage = side.stats().space().deadBytes();
         assertThrows(StoreFullException.class, () -> side.put(0, (int) (spare + garbage) + 10_000));
         run.idle(SETTLE);
         assertEquals(0, merges(), "merges that cannot help");
@@ -202,11 +202,11 @@ final class ReliefDrill {
             run.idle(SETTLE);
             StoreFullException refusal = assertThrows(StoreFullException.class, () -> side.put(0, 2_000));
             assertTrue(refusal.getMessage().contains("snapshot"), refusal::getMessage);
-            assertTrue(side.store().stats().space().pinnedBytes() > 0);
+            assertTrue(side.stats().space().pinnedBytes() > 0);
             side.assertHolds(snapshot, seen);
         }
         run.idle(Duration.ofMinutes(2));
-        assertEquals(0, side.store().stats().space().pinnedBytes());
+        assertEquals(0, side.stats().space().pinnedBytes());
         side.put(0, 2_000);
     }
 
@@ -230,8 +230,7 @@ final class ReliefDrill {
             side.store().merge();
         }
         run.idle(SETTLE);
-        side.store()
-                .stats()
+        side.stats()
                 .segments()
                 .forEach(segment -> assertTrue(segment.length() <= SmallVolume.BYTES, segment::toString));
         assertTrue(larger.liveBytes() + larger.spare() > 0.75 * bytes, "the reserve has not shrunk");

@@ -77,7 +77,7 @@ final class ReopenDrill {
     }
 
     private void compareStatistics(int source) {
-        Stats before = side.store().stats();
+        Stats before = side.stats();
         side.close();
         List<String> hints = Disks.list(side.files, ".hint");
         String table = source == 1 ? dice.among(Disks.list(side.files, ".table")) : "";
@@ -134,7 +134,7 @@ final class ReopenDrill {
     /** The open checks only the header of a table. A lookup that meets a damaged block waits for its stripe. */
     private void readDamagedTables() {
         run.idle(Duration.ofSeconds(20));
-        Stats before = side.store().stats();
+        Stats before = side.stats();
         side.close();
         int share = dice.of(1, 4);
         for (String table : Disks.list(side.files, ".table")) {
@@ -146,7 +146,7 @@ final class ReopenDrill {
         if (dice.oneIn(2)) {
             side.check();
         }
-        Stats after = side.store().stats();
+        Stats after = side.stats();
         assertEquals(before.keys(), after.keys());
         assertEquals(before.space().liveBytes(), after.space().liveBytes());
         side.check();
@@ -172,7 +172,7 @@ final class ReopenDrill {
                 default -> run.idle(Duration.ofSeconds(3));
             }
             side.check();
-            Stats stats = side.store().stats();
+            Stats stats = side.stats();
             run.idle(Duration.ofSeconds(3));
             List<String> blobs = side.liveBlobs(side.files);
             assertEquals(blobs, Disks.list(side.files, ".blob"));
@@ -183,7 +183,7 @@ final class ReopenDrill {
     }
 
     private void expire() {
-        long keys = side.store().stats().keys();
+        long keys = side.stats().keys();
         side.close();
         run.scheduler.shiftClock(LIFETIME.toMillis());
         side.open();

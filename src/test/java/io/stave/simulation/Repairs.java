@@ -484,9 +484,10 @@ final class Repairs {
         // A key whose tombstone or drop is lost too seems to have had a value.
         Stream<Integer> withoutProof = Stream.concat(plans.get(0).losses().blobs().stream(), undecided(plans.get(0)))
                 .map(put -> run.keys.indexOf(put.key()));
-        boolean lostWithoutHint = plans.get(0).damages().stream()
-                .anyMatch(damage -> damage.records() == null && !damage.lost().isEmpty());
-        long deleted = (dropsLost || cut || lostWithoutHint ? named.stream() : withoutProof)
+        Stream<Integer> withoutTombstone = plans.get(0).damages().stream()
+                .filter(damage -> damage.records() == null && !damage.lost().isEmpty())
+                .flatMap(damage -> named.stream().filter(key -> injury.hadTombstone(damage.file(), key)));
+        long deleted = (dropsLost || cut ? named.stream() : Stream.concat(withoutProof, withoutTombstone))
                 .filter(key -> run.history.current()[key] == null)
                 .count();
         assertTrue(plans.get(0).losses().keys() <= changed + deleted, "intact keys are reported as lost");

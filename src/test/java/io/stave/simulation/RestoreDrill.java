@@ -115,7 +115,7 @@ final class RestoreDrill {
             assertTrue(last <= version && version <= last + 4, "the drop adds at most its tombstones and its end");
         }
         run.idle(Duration.ofSeconds(3));
-        assertEquals(0, side.store().stats().space().pinnedBytes());
+        assertEquals(0, side.stats().space().pinnedBytes());
         assertEquals(List.of(), Disks.list(side.files, ".blob"));
     }
 

@@ -68,11 +68,10 @@ final class RetentionDrill {
         side.store().merge();
         run.scheduler.shiftClock(-Duration.ofDays(100).toMillis());
         side.store().merge();
-        assertTrue(side.store().stats().space().tombstoneBytes() > 0, "a delete is dropped early");
+        assertTrue(side.stats().space().tombstoneBytes() > 0, "a delete is dropped early");
         run.scheduler.shiftClock(Duration.ofDays(100).plus(period.dividedBy(2)).toMillis());
         side.store().merge();
-        assertTrue(
-                side.store().stats().space().tombstoneBytes() > 0, "a delete is dropped once the clock is corrected");
+        assertTrue(side.stats().space().tombstoneBytes() > 0, "a delete is dropped once the clock is corrected");
     }
 
     /** Reading the feed extends the default retention, but not for the deletes that it has already. */

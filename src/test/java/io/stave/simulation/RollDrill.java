@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static io.stave.simulation.VirtualScheduler.runsOn;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -36,7 +37,7 @@ final class RollDrill {
 
     private void delay(String thread, Duration time) {
         side.process().beforeSegmentSync = () -> {
-            if (Thread.currentThread().getName().equals(thread)) {
+            if (runsOn(thread)) {
                 run.scheduler.sleep(time.toNanos());
             }
         };
@@ -59,9 +60,7 @@ final class RollDrill {
         }
         side.put(0, 10);
         side.process().refusesToCreate = name -> {
-            assertTrue(
-                    !name.endsWith(".seg") || Thread.currentThread().getName().equals("stave-roll"),
-                    "a writer creates " + name);
+            assertTrue(!name.endsWith(".seg") || runsOn("stave-roll"), "a writer creates " + name);
             return false;
         };
         for (int i = 1; i <= 30; i++) {

@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static io.stave.simulation.VirtualScheduler.runsOn;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -9,7 +10,6 @@ import io.stave.Compression;
 import io.stave.CorruptionException;
 import io.stave.MergePolicy;
 import io.stave.StoreListener;
-import io.stave.WriteOptions;
 import io.stave.engine.common.ScrubSettings;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.io.Fault;
@@ -67,7 +67,6 @@ final class ScrubDrill implements StoreListener {
                             drill::failReads,
                             drill::changeFiles,
                             drill::mendDeadDamage,
-                            drill::damageExpiredBlob,
                             drill::restartOften,
                             drill::catchUp,
                             drill::skipKnown,
@@ -82,7 +81,7 @@ final class ScrubDrill implements StoreListener {
     }
 
     private static boolean isScrubbing(String name) {
-        return Thread.currentThread().getName().equals("stave-scrub") && name.matches(".*[.](seg|blob)");
+        return runsOn("stave-scrub") && name.matches(".*[.](seg|blob)");
     }
 
     private void read(String name) {
@@ -188,23 +187,6 @@ final class ScrubDrill implements StoreListener {
             assertFalse(side.files.has(victim.file()), () -> victim + " stays");
             assertEquals(List.of(), side.store().health().problems());
         }
-        side.check();
-    }
-
-    /** Its corrupt record keeps neither its file nor those of other blobs from being deleted (I23). */
-    private void damageExpiredBlob() {
-        IntStream.range(0, 3)
-                .forEach(key ->
-                        side.put(key, side.value(600), WriteOptions.defaults().timeToLive(Duration.ofSeconds(30))));
-        side.seal();
-        Stored victim = side.newest(1);
-        victim.damageIn(side.files);
-        Arrays.fill(side.versions, 0, 3, 0);
-        run.idle(Duration.ofMinutes(1));
-        assertEquals(List.of(), Disks.list(side.files, ".blob"));
-        assertEquals(KEYS - 3, side.store().peekStats().keys());
-        side.store().merge();
-        assertEquals(List.of(), side.store().health().problems());
         side.check();
     }
 

@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static io.stave.simulation.VirtualScheduler.runsOn;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -14,6 +15,7 @@ import io.stave.MergeReport;
 import io.stave.Options;
 import io.stave.ReadOnlyStave;
 import io.stave.ReadView;
+import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.WriteOptions;
@@ -162,11 +164,7 @@ final class SideStore implements AutoCloseable {
     /** From now on no segment is fsynced or sealed for a minute, so the log grows to several. */
     void stallSeals() {
         process.beforeSegmentSync = () -> {
-            for (int i = 0;
-                    i < 60
-                            && !process.isDead()
-                            && Thread.currentThread().getName().equals("stave-seal");
-                    i++) {
+            for (int i = 0; i < 60 && !process.isDead() && runsOn("stave-seal"); i++) {
                 run.scheduler.sleep(Duration.ofSeconds(1).toNanos());
             }
         };
@@ -203,6 +201,12 @@ final class SideStore implements AutoCloseable {
     void reopen() {
         close();
         open();
+    }
+
+    void reopen(MergePolicy policy) {
+        run.log("open with " + policy);
+        options = options.mergePolicy(policy);
+        reopen();
     }
 
     SimulatedDirectory copy() {
@@ -332,6 +336,10 @@ final class SideStore implements AutoCloseable {
     }
 
     // ---- reads
+
+    Stats stats() {
+        return store().stats();
+    }
 
     /** The length of the record that has the key's value, or 0. */
     int recordLength(int key) {

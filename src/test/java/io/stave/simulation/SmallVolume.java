@@ -51,7 +51,7 @@ final class SmallVolume {
     void linkAll() {
         side.seal();
         run.log("link all segments");
-        side.store().stats().segments().stream()
+        side.stats().segments().stream()
                 .filter(segment -> segment.state() == SegmentStats.State.SEALED)
                 .forEach(segment -> links.put(segment.fileName(), (int) segment.length()));
         run.idle(Duration.ofSeconds(2)); // until the store counts them again
@@ -83,7 +83,7 @@ final class SmallVolume {
     }
 
     long liveBytes() {
-        return side.store().stats().space().liveBytes();
+        return side.stats().space().liveBytes();
     }
 
     /** Puts new keys until about this many bytes are spare. */

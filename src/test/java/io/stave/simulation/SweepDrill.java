@@ -57,15 +57,20 @@ final class SweepDrill {
     /** Their tombstones share a few fsyncs, and keep them deleted if the clock is set back. */
     private void manyBlobs() {
         putBlobs(300);
+        if (run.either(dice)) { // they expire while the store is closed
+            side.close();
+            run.scheduler.shiftClock(Duration.ofMinutes(1).toMillis());
+            side.open();
+        }
         run.idle(Duration.ofSeconds(70));
         assertEquals(List.of(), Disks.list(side.files, ".blob"));
-        assertEquals(2, side.store().stats().commits().groups());
+        assertEquals(2, side.stats().commits().groups());
         side.close();
         run.scheduler.shiftClock(-Duration.ofHours(1).toMillis());
         side.open();
     }
 
-    /** Its key goes without a tombstone, and the others get theirs. */
+    /** Its key goes without a tombstone. It keeps no blob from being deleted, and a merge removes it (I23). */
     private void corruptReference() {
         putBlobs(4);
         dice.among(side.records(side.files).stream()
@@ -74,7 +79,10 @@ final class SweepDrill {
                 .damageIn(side.files);
         run.idle(Duration.ofSeconds(70));
         assertEquals(0, keys());
-        assertEquals(3 * side.recordLength(0, 0), side.store().stats().space().tombstoneBytes(), 3);
+        assertEquals(List.of(), Disks.list(side.files, ".blob"));
+        assertEquals(3 * side.recordLength(0, 0), side.stats().space().tombstoneBytes(), 3);
+        side.store().merge();
+        assertEquals(List.of(), side.store().health().problems());
     }
 
     /** A sweep that cannot read its segment is repeated after an hour. */

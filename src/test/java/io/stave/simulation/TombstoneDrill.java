@@ -59,7 +59,7 @@ final class TombstoneDrill implements StoreListener {
 
     private List<Long> segmentsAfter(long version) {
         side.seal();
-        return side.store().stats().segments().stream()
+        return side.stats().segments().stream()
                 .filter(segment -> segment.minVersion() > version)
                 .map(SegmentStats::id)
                 .toList();
@@ -149,7 +149,7 @@ final class TombstoneDrill implements StoreListener {
         side.open();
         side.store().merge(segmentsAfter(side.versions[29]));
         MergePlan plan = side.store().planMerge();
-        assertEquals(side.store().stats().space().deadBytes() + (retained ? 0 : tombstones), plan.reclaimableBytes());
+        assertEquals(side.stats().space().deadBytes() + (retained ? 0 : tombstones), plan.reclaimableBytes());
         side.store().merge();
         MergePlan empty = side.store().planMerge();
         assertTrue(
@@ -178,9 +178,9 @@ final class TombstoneDrill implements StoreListener {
                 heard.get(0)::getMessage);
         side.put(5, 10);
         side.mergeSegmentsOf(5);
-        assertTrue(side.store().stats().damage().segments() == 1, "a segment that was not chosen is merged");
+        assertTrue(side.stats().damage().segments() == 1, "a segment that was not chosen is merged");
         side.store().merge();
-        assertEquals(0, side.store().stats().damage().segments());
+        assertEquals(0, side.stats().damage().segments());
         side.check();
     }
 }

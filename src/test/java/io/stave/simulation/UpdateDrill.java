@@ -272,7 +272,7 @@ final class UpdateDrill {
         side.putAll(10);
         side.store().merge();
         run.idle(Duration.ofSeconds(2));
-        assertEquals(0, side.store().stats().space().pinnedBytes());
+        assertEquals(0, side.stats().space().pinnedBytes());
     }
 
     /** A checkpoint needs no file for a blob that has expired, but does for one that has yet to. */

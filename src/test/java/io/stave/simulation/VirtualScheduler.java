@@ -117,6 +117,11 @@ final class VirtualScheduler {
         return now;
     }
 
+    /** Whether the caller is the thread of this name. */
+    static boolean runsOn(String thread) {
+        return Thread.currentThread().getName().equals(thread);
+    }
+
     /** The number of points so far at which a thread could have lost its turn. */
     long points() {
         return points;
