@@ -1,6 +1,5 @@
 package io.stave.simulation;
 
-import static io.stave.simulation.SideStore.SYNC;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -91,9 +90,10 @@ final class LockDrill {
     /** The writer acknowledges nothing more, and its OWNER keeps no successor out. */
     private void loseLock() {
         run.idle(Duration.ofSeconds(3));
+        side.put(0, 1);
         side.process().lockLost = true;
         side.failed = true;
-        assertThrows(StoreFailedException.class, () -> side.put(0, new byte[1], SYNC));
+        assertThrows(StoreFailedException.class, run.either(dice) ? side.store()::sync : () -> side.put(0, 1));
         side.close();
         assertFalse(new String(Disks.read(side.files, "OWNER"), StandardCharsets.UTF_8).startsWith("pid="));
     }

@@ -52,7 +52,7 @@ final class ProcessLock implements Closeable {
 
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    /** How long a confirmation is valid. One for each fsync would slow down a fast disk. */
+    /** How long a confirmation is valid. One for each append would take longer than the append. */
     private static final long LEASE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final String key;

@@ -182,7 +182,7 @@ public interface StoreDirectory extends Closeable {
     default void keepLock() throws IOException {}
 
     /**
-     * Checks that no other process can have read the directory as its new owner. Cheap enough to follow each fsync.
+     * Checks that no other process can have read the directory as its new owner. Cheap enough to follow each append.
      *
      * @throws LockLostException if one may have
      */

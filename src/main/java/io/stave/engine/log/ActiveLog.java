@@ -144,6 +144,7 @@ public final class ActiveLog implements AutoCloseable {
         } catch (IOException e) {
             throw undo(appender, bytes, failed(e));
         }
+        confirmLock(); // some writes are acknowledged without an fsync
         account(group, appender, from);
         hints.note(group);
         budget.appended(group.count(), group.hintBytes(), group.bytes());
@@ -425,6 +426,10 @@ public final class ActiveLog implements AutoCloseable {
                 throw errorHandler.stop(e);
             }
         }
+        confirmLock();
+    }
+
+    private void confirmLock() {
         try {
             directory.confirmLock(); // another writer may have recovered the log without these records
         } catch (IOException e) {
