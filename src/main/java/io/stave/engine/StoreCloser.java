@@ -55,7 +55,6 @@ public final class StoreCloser {
         }
         try {
             if (!stopped) {
-
                 components.closed = true;
                 stopWriters(true);
                 stopped = true;
@@ -132,6 +131,7 @@ public final class StoreCloser {
         components.maintenance.sweeper.close();
         components.maintenance.merger.close();
         components.maintenance.backgroundMerge.close();
+        components.maintenance.deletedSegments.close();
         components.maintenance.damage.close();
         components.maintenance.imageSaver.close();
         if (saveImage) {
@@ -170,6 +170,7 @@ public final class StoreCloser {
         if (components.writes.sealer.await() != null) {
             storage.logger.debug("closed with unsealed segments; the next open will seal them", null);
         }
+        components.maintenance.deletedSegments.restoreBeforeClose();
         if (storage.errorHandler.failed()) {
             return;
         }

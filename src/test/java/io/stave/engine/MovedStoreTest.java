@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.stave.Durability;
+import io.stave.Options;
 import io.stave.Stave;
 import io.stave.StoreFailedException;
 import io.stave.engine.io.LockLostException;
@@ -20,6 +22,7 @@ import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -80,16 +83,19 @@ class MovedStoreTest {
         assertArrayEquals(KEY, valueIn(root));
     }
 
-    @Test
-    void writerAcknowledgesNothingOnceAnotherHasWaitedForItsDeletedLock() throws IOException {
-        Stave store = Stave.open(root);
+    /** The fsync of a {@code sync} may end long after the append. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void writerAcknowledgesNothingOnceAnotherHasWaitedForItsDeletedLock(boolean syncs) throws IOException {
+        Stave store = Stave.open(root, Options.defaults().durability(Durability.OS));
         store.put(KEY, KEY);
         // This JVM knows that it holds LOCK, so the second writer locks a new file elsewhere.
         try (RealDirectory second = RealDirectory.open(Files.createDirectory(root.resolve("second")))) {
             Files.move(Files.createFile(root.resolve("new")), root.resolve("LOCK"), StandardCopyOption.ATOMIC_MOVE);
             Closeable lock = second.tryLock("LOCK");
             second.awaitEarlierLock();
-            StoreFailedException stopped = assertThrows(StoreFailedException.class, () -> store.put(KEY, KEY));
+            StoreFailedException stopped =
+                    assertThrows(StoreFailedException.class, syncs ? store::sync : () -> store.put(KEY, KEY));
             assertTrue(stopped.getCause() instanceof LockLostException, stopped::toString);
             lock.close();
         }
@@ -113,6 +119,28 @@ class MovedStoreTest {
             assertArrayEquals(KEY, store.get(new byte[2]));
             assertArrayEquals(KEY, store.get(KEY));
             assertEquals(closesAtOnce ? 2 : 3, store.stats().keys());
+        }
+    }
+
+    @Test
+    void closeRestoresStoreWhoseFilesWereAllDeleted() throws IOException {
+        for (int i = 1; i <= 3; i++) {
+            try (Stave store = Stave.open(root)) {
+                store.put(new byte[i], KEY);
+            }
+        }
+        try (Stave store = Stave.open(root)) {
+            store.put(KEY, KEY);
+            try (Stream<Path> files = Files.list(root)) {
+                for (Path file : files.toList()) {
+                    Files.deleteIfExists(file);
+                }
+            }
+        }
+        try (Stave store = Stave.open(root)) {
+            for (byte[] key : List.of(new byte[1], new byte[2], new byte[3], KEY)) {
+                assertArrayEquals(KEY, store.get(key));
+            }
         }
     }
 

@@ -17,7 +17,7 @@ enum Check {
     PENDING_WRITES(99),
     /** Concurrent writes share groups, keep their order, show atomically, and learn their outcome. */
     GROUPS(99),
-    /** The log fills its segments, syncs and seals them in time, and undoes a failed append. */
+    /** The log fills its segments, syncs and seals them in time, undoes a failed append, and restores deleted files. */
     LOG_SEGMENTS(99),
     /** In a drill, exactly the blobs and uploads that are needed have files. */
     BLOB_FILES(99),

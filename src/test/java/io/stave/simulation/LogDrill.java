@@ -67,7 +67,6 @@ final class LogDrill implements StoreListener {
                             drill::undo,
                             drill::refuseBesideFailure,
                             drill::failSeals,
-                            drill::loseFile,
                             drill::useUpVersions,
                             drill::failBackgroundFsync,
                             drill::overwriteFewKeys));
@@ -263,21 +262,6 @@ final class LogDrill implements StoreListener {
             assertTrue(durable().has(DamagedFiles.hint(side.newest(key).file())), "a hint is missing");
         }
         side.check();
-    }
-
-    /** Another program deletes the active segment, which the store restores from memory. */
-    private void loseFile() {
-        openWithLongSegments();
-        side.putAll(100);
-        side.store().sync();
-        Disks.delete(side.files, side.newest(0).file());
-        if (dice.oneIn(2)) {
-            side.close();
-        } else {
-            run.idle(Duration.ofSeconds(70));
-        }
-        side.assertHolds(durable(), side.versions);
-        run.assertWarned("restored from memory");
     }
 
     /** More are reserved well in advance, so that no crash lets a version be used twice (I3). */

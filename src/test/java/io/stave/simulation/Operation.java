@@ -157,6 +157,7 @@ enum Operation {
     SWEEP_DRILL(2, SweepDrill::run),
     ROLL_DRILL(2, RollDrill::run),
     QUARANTINE_DRILL(2, QuarantineDrill::run),
+    DELETION_DRILL(3, DeletionDrill::run),
     HEAP_DRILL(2, HeapDrill::run);
 
     /** Each of these is a run of its own. They are listed in rounds, as often as their weight says. */

@@ -20,6 +20,10 @@ public final class RecoverableErrors {
 
     /** Kinds of work that can fail transiently, most important first. */
     public enum Work {
+        RESTORES(
+                "another program has deleted a segment, and the store cannot restore it",
+                "Do not stop this process, which has its only copy; free disk space, and the store will try again",
+                "no segment is missing any more"),
         /** Puts and deletes, except for a full disk, which {@code DiskSpace} reports. */
         WRITES(
                 "writes fail",

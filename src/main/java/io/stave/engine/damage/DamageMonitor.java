@@ -108,6 +108,12 @@ public final class DamageMonitor {
         }
     }
 
+    /** Verifies a file in the background. If it is intact, its mark goes and its hint is rebuilt if necessary. */
+    void verifyLater(String file) {
+        suspects.add(file);
+        worker.wake();
+    }
+
     /** Mends what can be mended now, whatever the merge policy. A failure leaves the damage as it is. */
     public void mend() {
         if (!mendable().isEmpty()) {

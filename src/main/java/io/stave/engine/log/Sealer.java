@@ -9,6 +9,7 @@ import io.stave.engine.common.StoreLog;
 import io.stave.engine.common.Worker;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.io.ForceFailedException;
+import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.lock.Platform;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ManifestEditor;
@@ -37,6 +38,7 @@ public final class Sealer {
     /** A retry may scan the segment for its hint. */
     private static final long RETRY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+    private final StoreDirectory volume;
     private final ObsoleteFiles obsoleteFiles;
     private final ManifestEditor manifestEditor;
     private final LiveSegments segments;
@@ -58,6 +60,7 @@ public final class Sealer {
 
     /** Creates a sealer that runs {@code afterSeal} after each segment. */
     public Sealer(Storage store, HintProducer hints, Runnable afterSeal) {
+        this.volume = store.limit.volume(); // the size limit still counts a deleted file
         this.obsoleteFiles = new ObsoleteFiles(store.directory);
         this.manifestEditor = store.manifestEditor;
         this.segments = store.segments;
@@ -198,7 +201,7 @@ public final class Sealer {
 
     private void seal(SegmentAppender appender, ListedSegment entry) throws ForceFailedException {
         if (appender.isFileDeleted()) {
-            restore(appender);
+            restore(appender.segment());
         }
         boolean hasZeros = unmapZeros(appender); // first, so that its readers leave during the fsyncs
         hints.make(entry, appender.segment(), appender.drops().records());
@@ -209,17 +212,13 @@ public final class Sealer {
         }
     }
 
-    private void restore(SegmentAppender appender) {
-        String name = appender.segment().name();
+    private void restore(Segment segment) {
         try {
-            appender.restoreFile();
+            segment.restoreFile(volume, logger);
         } catch (IOException e) {
-            throw Failures.translate("restoring the deleted segment " + name + " from memory", e, errorHandler);
+            throw Failures.translate(
+                    "restoring the deleted segment " + segment.name() + " from memory", e, errorHandler);
         }
-        logger.warn(
-                "another program has deleted " + name + ", which the store has restored from memory. Run 'stave verify'"
-                        + " to see whether other files are missing.",
-                null);
     }
 
     private boolean unmapZeros(SegmentAppender appender) {

@@ -2,6 +2,7 @@ package io.stave.engine.segments;
 
 import io.stave.SegmentStats;
 import io.stave.StoreIOException;
+import io.stave.engine.common.StoreLog;
 import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Stamp;
@@ -15,6 +16,8 @@ import io.stave.engine.io.Mapping;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
+import io.stave.engine.io.WritableFile;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicLong;
@@ -28,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  * that it has found.
  *
  * <p>The id and name are immutable. The mapping, state and sequence range are volatile and have one writer at a time:
- * the write leader, and later the sealer. The byte counters are atomic, since both the leader and merges update them.
+ * the write leader, later the sealer, and finally a holder of the merge lock. The byte counters are atomic, since both
+ * the leader and merges update them.
  */
 public final class Segment implements SegmentSource {
 
@@ -436,6 +440,35 @@ public final class Segment implements SegmentSource {
         Mapping previous = mapping;
         mapping = longer;
         return previous;
+    }
+
+    /**
+     * Writes the file again from the mapping, after another program has deleted it. The caller must prevent appends,
+     * and the release of the mapping.
+     */
+    public void restoreFile(StoreDirectory directory, StoreLog logger) throws IOException {
+        String temporary = name + ".tmp";
+        Closeable leftover = () -> directory.delete(temporary);
+        directory.delete(temporary);
+        try (leftover) {
+            try (WritableFile copy = directory.create(temporary)) {
+                copy.write(mapping.buffer().slice(0, (int) length), 0);
+                copy.force();
+            }
+            directory.rename(temporary, name);
+            directory.forceNames();
+        }
+        logger.warn(
+                "another program has deleted " + name + ", which the store has restored from memory. Run 'stave verify'"
+                        + " to see whether other files are missing.",
+                null);
+    }
+
+    /** Maps the file that has this name now. The deleted one frees its disk space once its readers have left. */
+    public void mapAgain(StoreDirectory directory, Reclaimer reclaimer) throws IOException {
+        try (ReadableFile file = directory.open(name)) {
+            reclaimer.retire(remap(file.map(length))::release);
+        }
     }
 
     /** Called after an append, before its locations are published. */

@@ -418,20 +418,6 @@ public final class SegmentAppender implements Closeable {
         }
     }
 
-    /**
-     * Writes a deleted file again, from its mapping. Call it after the last append, and before the segment is sealed.
-     */
-    public void restoreFile() throws IOException {
-        String temporary = segment.name() + ".tmp";
-        directory.delete(temporary);
-        try (WritableFile copy = directory.create(temporary)) {
-            copy.write(segment.mapping().buffer().slice(0, (int) segment.length()), 0);
-            copy.force();
-        }
-        directory.rename(temporary, segment.name());
-        directory.forceNames();
-    }
-
     /** Records that a checkpoint ends the segment. It links the file, whose length must not change after that. */
     public void endEarly() {
         endedEarly = true;

@@ -1,0 +1,188 @@
+package io.stave.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.CorruptionException;
+import io.stave.MergePolicy;
+import io.stave.Snapshot;
+import io.stave.WriteOptions;
+import io.stave.engine.common.ScrubSettings;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.SimulatedDirectory;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+
+/** Another program deletes segments of an open store, which restores them from their mappings (I1). */
+final class DeletionDrill {
+
+    private static final int KEYS = 60;
+    private static final Duration CHECK = Duration.ofSeconds(15);
+
+    private final Simulation run;
+    private final Dice dice;
+    private final SideStore side;
+
+    private DeletionDrill(Simulation run, Dice dice, SideStore side) {
+        this.run = run;
+        this.dice = dice;
+        this.side = side;
+    }
+
+    static void run(Simulation run, Dice dice) {
+        try (SideStore side = new SideStore(run, dice, KEYS)) {
+            DeletionDrill drill = new DeletionDrill(run, dice, side);
+            run.ledger.make(
+                    Check.LOG_SEGMENTS,
+                    run.inTurn(
+                            dice,
+                            drill::loseAll,
+                            drill::loseDuringWork,
+                            drill::lackSpace,
+                            drill::atSizeLimit,
+                            drill::failRestores,
+                            drill::crashDuringRestore));
+        }
+    }
+
+    private void fill() {
+        side.open();
+        side.putAll(200);
+        side.seal();
+    }
+
+    private List<String> delete(List<String> names) {
+        run.log("delete " + names);
+        Disks.delete(side.files, names.toArray(String[]::new));
+        return names;
+    }
+
+    private String deleteSegmentOf(int key) {
+        return delete(List.of(side.newest(key).file())).get(0);
+    }
+
+    private String health() {
+        return side.store().health().describe();
+    }
+
+    private void assertDurable() {
+        side.assertHolds(side.files.afterCrash(CrashState.syncedOnly()), side.versions);
+    }
+
+    /** The sealed ones, the active one and their hints are back within seconds, or after the close. */
+    private void loseAll() {
+        fill();
+        side.put(0, side.value(10), SideStore.SYNC);
+        run.idle(Duration.ofSeconds(2));
+        List<String> hints = delete(Disks.list(side.files, ".hint"));
+        delete(Disks.list(side.files, ".seg"));
+        side.check();
+        if (run.either(dice)) {
+            side.close();
+        } else {
+            run.idle(CHECK);
+            assertEquals(List.of(), side.store().health().problems());
+            assertTrue(Disks.list(side.files, ".hint").containsAll(hints), "hints are missing");
+            side.assertHolds(side.checkpoint(), side.versions);
+        }
+        assertDurable();
+        run.assertWarned("restored from memory");
+    }
+
+    /** Reads, writes and merges go on, and a segment that a merge has replaced stays deleted. */
+    private void loseDuringWork() {
+        side.options = side.options.mergePolicy(MergePolicy.automatic());
+        fill();
+        side.slowDownFsyncs(Duration.ofMillis(dice.of(1, 300)));
+        for (int round = 0; round < 12; round++) {
+            side.work(10);
+            List<String> sealed = Disks.list(side.files, ".seg").stream()
+                    .filter(name -> Disks.isSealed(side.files, name))
+                    .toList();
+            if (!sealed.isEmpty()) {
+                delete(List.of(dice.among(sealed)));
+            }
+            side.check();
+            run.idle(Duration.ofMillis(dice.upTo(4_000)));
+        }
+        run.idle(Duration.ofMinutes(2));
+        assertEquals(List.of(), side.store().health().problems());
+        side.close();
+        assertEquals(
+                Disks.manifest(side.files).segments().size(),
+                Disks.list(side.files, ".seg").size());
+        assertDurable();
+    }
+
+    /** Health warns until there is room for the copies. Reads then use them, which frees the deleted files. */
+    private void lackSpace() {
+        fill();
+        try (Snapshot snapshot = side.store().snapshot()) {
+            List<String> segments = delete(Disks.list(side.files, ".seg").stream()
+                    .filter(name -> Disks.isSealed(side.files, name))
+                    .toList());
+            AtomicInteger attempts = new AtomicInteger();
+            side.process().refusesToCreate = name -> name.endsWith(".seg.tmp") && attempts.incrementAndGet() < 0;
+            side.files.capacity(0);
+            run.idle(CHECK);
+            assertTrue(health().contains("Do not stop this process"), this::health);
+            assertEquals(0, attempts.get(), "copies that cannot fit");
+            side.files.capacity(Configuration.LARGE_VOLUME);
+            run.idle(CHECK.multipliedBy(2));
+            assertEquals(segments.size(), attempts.get());
+            assertFalse(health().contains("deleted"), this::health);
+            side.assertHolds(snapshot, side.versions);
+        }
+        assertDurable();
+        side.newest(0).damageIn(side.files);
+        assertThrows(CorruptionException.class, () -> side.read(side.store(), 0));
+    }
+
+    /** The size limit still counts a deleted file, so its copy needs no room. */
+    private void atSizeLimit() {
+        side.options = side.options.segmentLength(4 << 20).blobThreshold(1 << 20);
+        side.open();
+        IntStream.range(0, 6).forEach(key -> side.put(key, new byte[450_000], WriteOptions.defaults()));
+        side.options = side.options.maxDiskBytes(4 << 20);
+        side.reopen();
+        deleteSegmentOf(0);
+        run.idle(CHECK);
+        assertDurable();
+    }
+
+    /** A failed copy leaves no file. The mark that a scrub has set meanwhile goes with the restore. */
+    private void failRestores() {
+        side.options = side.options.scrubPeriod(Duration.ofSeconds(5));
+        side.settings = side.settings.withScrub(new ScrubSettings(0, 16 << 10));
+        fill();
+        side.process().refusesToWrite = name -> name.endsWith(".seg.tmp");
+        String segment = deleteSegmentOf(0);
+        run.idle(Duration.ofSeconds(45));
+        assertTrue(health().contains("Do not stop this process") && health().contains("are damaged"), this::health);
+        if (run.either(dice)) {
+            side.close();
+            run.assertWarned("closing without " + segment);
+            assertEquals(List.of(), Disks.list(side.files, ".seg.tmp"));
+        } else {
+            side.process().refusesToWrite = name -> false;
+            run.idle(CHECK.multipliedBy(2));
+            assertEquals(List.of(), side.store().health().problems());
+            assertDurable();
+        }
+    }
+
+    /** A power cut leaves the whole segment or none of it. */
+    private void crashDuringRestore() {
+        fill();
+        String segment = deleteSegmentOf(0);
+        run.scheduler.await(() -> side.files.has(segment));
+        SimulatedDirectory files = side.files.afterCrash(Disks.anyCrash(side.files, dice));
+        if (files.has(segment)) {
+            side.assertHolds(files, side.versions);
+        }
+    }
+}
