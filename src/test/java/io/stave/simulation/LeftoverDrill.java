@@ -54,6 +54,8 @@ final class LeftoverDrill {
                             drill::missingBlob,
                             drill::journals,
                             drill::foreignBlob,
+                            drill::lostBlob,
+                            drill::emptySegment,
                             drill::inputOfDamagedOutput,
                             drill::undeletedInput,
                             drill::fullDisk,
@@ -154,6 +156,39 @@ final class LeftoverDrill {
         assertEquals(List.of(), side.store().health().problems());
     }
 
+    /** A repair has given up its key, so a blob that turns up again is the only copy. */
+    private void lostBlob() {
+        side.put(0, BLOB_LENGTH);
+        side.close();
+        String blob = side.newest(0).blob();
+        SimulatedDirectory before = side.copy();
+        Disks.delete(side.files, blob);
+        new Repairer(run, side).repair(side.files);
+        side.open();
+        side.delete(0); // as the command does after the repair
+        side.close();
+        Disks.copy(before, side.files, blob);
+        side.open();
+        assertTrue(health().contains(blob) && side.files.has(blob), this::health);
+    }
+
+    /** A close deletes the unused next segment without an fsync, so a power cut may bring it back. */
+    private void emptySegment() {
+        side.reopen();
+        side.putBatch(0, 8, 300);
+        side.put(0, 10);
+        run.idle(Duration.ofSeconds(2));
+        SimulatedDirectory before = side.copy();
+        side.close();
+        List<String> unused = Disks.list(before, ".seg").stream()
+                .filter(name -> !side.files.has(name))
+                .toList();
+        assertEquals(1, unused.size());
+        Disks.copy(before, side.files, unused.get(0));
+        side.open();
+        assertFalse(health().contains(".seg") || side.files.has(unused.get(0)), this::health);
+    }
+
     /** After a clean close, a segment with records is never garbage, even under an id that the store has yet to use. */
     private void segmentOfALaterCopy() {
         side.close();
@@ -205,10 +240,14 @@ final class LeftoverDrill {
     /** After a crash, the input of a merge is garbage, unless its output is known to be damaged. */
     private void inputOfDamagedOutput() {
         SimulatedDirectory before = merge();
-        boolean damaged = !dice.oneIn(3);
-        if (damaged) {
-            Stored record = side.newest(1);
-            record.damageIn(side.files);
+        int kind = run.inTurn(3, dice);
+        boolean damaged = kind == 0;
+        if (kind == 1) { // the damage is in later writes, of which no input has a copy
+            side.put(1, 10);
+            side.seal();
+        }
+        if (kind < 2) {
+            side.newest(1).damageIn(side.files);
             assertThrows(CorruptionException.class, () -> side.read(side.store(), 1));
             run.idle(Duration.ofSeconds(5));
         }

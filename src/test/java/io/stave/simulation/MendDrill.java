@@ -124,7 +124,10 @@ final class MendDrill {
         SimulatedDirectory damaged = Disks.copy(backup);
         files.flip(blob, dice.of(5, FileHeader.LENGTH + 5));
         damaged.flip(blob, FileHeader.LENGTH + 9);
-        RepairPlan plan = repairer.repair(files, diverged, damaged, backup);
+        RepairPlan plan = repairer.repair(files, diverged, damaged, backup, backup);
+        assertEquals(
+                List.of("backup 2"),
+                plan.copies().stream().map(Copy::generation).toList());
         assertFalse(plan.hasLosses() || (hasManifest && plan.mayLoseRecords()), plan::toString);
         assertTrue(files.subdirectory("quarantine").has(blob));
         repairer.assertRepaired(files, side.versions);

@@ -2,15 +2,18 @@ package io.stave.simulation;
 
 import static io.stave.simulation.VirtualScheduler.runsOn;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.CheckpointOptions;
 import io.stave.Compression;
 import io.stave.MergePolicy;
 import io.stave.MergeReport;
 import io.stave.Stave;
 import io.stave.StoreClosedException;
 import io.stave.WriteOptions;
+import io.stave.engine.io.SimulatedDirectory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -48,10 +51,32 @@ final class MergeRetryDrill {
                             drill::skipUnreadable,
                             drill::awaitSpace,
                             drill::cancel,
+                            drill::duringCheckpoint,
                             drill::refuseHints,
                             drill::warnOfSlowDeletions));
             side.check();
         }
+    }
+
+    /** A slow checkpoint keeps the segments that it copies, and no later one. */
+    private void duringCheckpoint() {
+        side.open();
+        side.put(0, 200);
+        String copied = side.newest(0).file();
+        ProcessDirectory target = run.host.access(new SimulatedDirectory());
+        target.beforeSegmentSync =
+                () -> run.scheduler.sleep(Duration.ofSeconds(30).toNanos());
+        CompletableFuture<?> checkpoint = run.scheduler.start(
+                () -> side.checkpoint(target, CheckpointOptions.defaults().link(false)));
+        run.idle(Duration.ofSeconds(5));
+        side.put(0, 200);
+        String later = side.newest(0).file();
+        side.put(0, 200);
+        side.store().merge();
+        run.idle(Duration.ofSeconds(5));
+        assertTrue(side.files.has(copied), "a segment of the checkpoint is deleted");
+        assertFalse(side.files.has(later), "a later segment stays");
+        Simulation.join(checkpoint);
     }
 
     private void openWithGarbage(MergePolicy policy) {

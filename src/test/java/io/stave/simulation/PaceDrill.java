@@ -47,6 +47,7 @@ final class PaceDrill implements StoreListener {
                             dice,
                             drill::rounds,
                             drill::rate,
+                            drill::rateOfLongRecords,
                             drill::smallSegments,
                             drill::tombstones,
                             drill::dying,
@@ -131,6 +132,22 @@ final class PaceDrill implements StoreListener {
             }
         }
         assertTrue(run.millis() - from < 2_600, "a call waits for the rate");
+    }
+
+    /** The rate holds throughout a round, and not only at its end. */
+    private void rateOfLongRecords() {
+        int rate = 128 << 10;
+        side.options = side.options.segmentLength(4 << 20).blobThreshold(1 << 20);
+        side.open();
+        IntStream.range(0, 40).forEach(key -> side.put(key, 20_000));
+        IntStream.range(0, 20).forEach(i -> side.put(2 * i, 1));
+        side.reopen(MergePolicy.automatic().deadBytes(10_000).bytesPerSecond(rate));
+        List<Long> outputs = new ArrayList<>();
+        side.process().beforeSegmentSync = () -> outputs.add(run.millis());
+        long from = run.millis();
+        run.idle(SETTLE);
+        long millis = 1000L * 2 * 20 * 20_000 / rate;
+        assertTrue(outputs.get(outputs.size() - 1) - from > 0.9 * millis, "the output is whole too early");
     }
 
     /** They are combined once there are as many as the policy says. */

@@ -22,7 +22,7 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
+import java.util.stream.IntStream;
 
 /** Repairs the files of a drill without interruptions, and checks what holds after any repair. */
 record Repairer(Simulation run, SideStore side) {
@@ -33,8 +33,8 @@ record Repairer(Simulation run, SideStore side) {
     }
 
     RepairPlan repair(ProcessDirectory process, SimulatedDirectory files, SimulatedDirectory... backups) {
-        List<Generation> generations = Stream.of(backups)
-                .map(backup -> new Generation("a backup", run.host.access(backup)))
+        List<Generation> generations = IntStream.range(0, backups.length)
+                .mapToObj(i -> new Generation("backup " + i, run.host.access(backups[i])))
                 .toList();
         try {
             RepairPlan plan = SimulatedRepair.run(

@@ -17,6 +17,7 @@ import io.stave.simulation.DamagedFiles.Stored;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 
 /** The inputs of a merge are still there. A repair takes from them what the output has lost, and nothing else. */
 final class SpareDrill {
@@ -143,13 +144,16 @@ final class SpareDrill {
         repairer.assertRepaired(files, side.versions);
     }
 
-    /** It has the name, keys and versions of the store's own. Without a history, the lost record's rest tells (I21). */
+    /**
+     * It has the name and versions of the store's own. Without a history, the lost record's key or rest tells (I21).
+     */
     private void inputOfFork() {
         boolean hasHistory = run.either(dice);
         side.close();
         SimulatedDirectory ofFork;
         try (SideStore fork = side.fork()) {
-            fork.putAll(100);
+            int shift = run.inTurn(2, dice);
+            IntStream.range(0, KEYS).forEach(i -> fork.put((i + shift) % KEYS, 100));
             fork.close();
             ofFork = fork.files;
         }

@@ -5,9 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Batch;
+import io.stave.Snapshot;
 import io.stave.WriteOptions;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -33,7 +35,13 @@ final class SweepDrill {
             side.open();
             run.ledger.make(
                     Check.SWEEP,
-                    run.inTurn(dice, drill::manyBlobs, drill::corruptReference, drill::unreadable, drill::schedule));
+                    run.inTurn(
+                            dice,
+                            drill::manyBlobs,
+                            drill::corruptReference,
+                            drill::unreadable,
+                            drill::schedule,
+                            drill::underSnapshot));
             side.check();
         }
     }
@@ -65,6 +73,9 @@ final class SweepDrill {
         run.idle(Duration.ofSeconds(70));
         assertEquals(List.of(), Disks.list(side.files, ".blob"));
         assertEquals(2, side.stats().commits().groups());
+        assertEquals(
+                IntStream.range(0, 300).map(key -> side.recordLength(key, 0)).sum(),
+                side.stats().space().tombstoneBytes());
         side.close();
         run.scheduler.shiftClock(-Duration.ofHours(1).toMillis());
         side.open();
@@ -83,6 +94,30 @@ final class SweepDrill {
         assertEquals(3 * side.recordLength(0, 0), side.stats().space().tombstoneBytes(), 3);
         side.store().merge();
         assertEquals(List.of(), side.store().health().problems());
+    }
+
+    /** A snapshot keeps the values that expire after it, also if a merge has moved them before or after the sweep. */
+    private void underSnapshot() {
+        for (int key = 0; key < 30; key++) {
+            side.put(key, side.value(dice.of(10, 200, BLOB_LENGTH)), living(Duration.ofSeconds(30)));
+            side.put(KEYS - 1, 10);
+        }
+        if (dice.oneIn(2)) {
+            side.seal();
+        }
+        long[] before = side.versions.clone();
+        try (Snapshot snapshot = side.store().snapshot()) {
+            if (run.either(dice)) {
+                side.store().merge();
+            }
+            run.idle(Duration.ofSeconds(40));
+            assertEquals(1, keys());
+            Arrays.fill(side.versions, 0, 30, 0);
+            side.assertHolds(snapshot, before);
+            side.put(dice.below(30), 10);
+            side.store().merge();
+            side.assertHolds(snapshot, before);
+        }
     }
 
     /** A sweep that cannot read its segment is repeated after an hour. */
