@@ -1105,6 +1105,8 @@ public interface Stave extends StaveReader {
      *
      * @throws StoreFailedException if the final fsync fails, or a background fsync failed and no call has reported it
      *     yet. The store is closed regardless and recovers when it is reopened
+     * @throws CorruptionException if another program has deleted a segment, and the store could not restore it; the
+     *     store is closed regardless
      * @throws StoreIOException if a file cannot be closed; the store is closed regardless
      */
     @Override

@@ -1,5 +1,7 @@
 package io.stave;
 
+import io.stave.internal.Advice;
+
 /**
  * Thrown when the store has stopped accepting writes because an fsync failed or a failed write could not be rolled
  * back. {@link #getCause()} is the original failure, or an {@link OutOfMemoryError} if the heap was too full to report
@@ -22,8 +24,8 @@ public final class StoreFailedException extends StaveException {
      */
     public StoreFailedException(Throwable cause) {
         super(
-                "The store has stopped writing after a fatal error: " + reason(cause)
-                        + ". Reads still work. Close the store, " + remedy(cause) + ", and open it again.",
+                "The store has stopped writing after a fatal error: " + reason(cause) + ". Reads still work. "
+                        + Advice.of(cause, "Close the store, " + remedy(cause) + ", and open it again."),
                 cause);
     }
 

@@ -3,7 +3,7 @@ package io.stave.engine;
 import io.stave.engine.backup.Checkpoints;
 import io.stave.engine.common.Worker;
 import io.stave.engine.damage.DamageMonitor;
-import io.stave.engine.damage.DeletedSegments;
+import io.stave.engine.damage.DeletedFiles;
 import io.stave.engine.damage.Scrubber;
 import io.stave.engine.image.ImageSaver;
 import io.stave.engine.image.TableWriter;
@@ -37,7 +37,7 @@ public final class Maintenance {
     final CatchUp catchUp;
     final ImageSaver imageSaver;
     final DamageMonitor damage;
-    final DeletedSegments deletedSegments;
+    final DeletedFiles deletedFiles;
     final Scrubber scrubber;
     final Checkpoints checkpoints;
     final HintCheck hintCheck;
@@ -75,7 +75,7 @@ public final class Maintenance {
                 storage, merger, inputs, writes.controller, () -> Math.min(sweep(), compression.recheckNanos()));
         this.hintCheck = new HintCheck(storage, writes.sealer);
         this.damage = new DamageMonitor(storage, merger, backgroundMerge, hintCheck);
-        this.deletedSegments = new DeletedSegments(storage, merger, damage);
+        this.deletedFiles = new DeletedFiles(storage, merger, damage);
         this.scrubber = new Scrubber(storage);
         this.checkpoints = new Checkpoints(storage, writes.queue, writes.log, writes.sealer, imageSaver, damage);
         this.catchUp = new CatchUp(storage, backgroundMerge, writes.sealer, imageSaver, drops);

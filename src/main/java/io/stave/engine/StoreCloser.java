@@ -131,7 +131,7 @@ public final class StoreCloser {
         components.maintenance.sweeper.close();
         components.maintenance.merger.close();
         components.maintenance.backgroundMerge.close();
-        components.maintenance.deletedSegments.close();
+        components.maintenance.deletedFiles.close();
         components.maintenance.damage.close();
         components.maintenance.imageSaver.close();
         if (saveImage) {
@@ -157,6 +157,7 @@ public final class StoreCloser {
     }
 
     /** Syncs and seals the log, and releases unused reserved sequences. A failed store is left untouched (I8). */
+    @GuardedBy("lock")
     private void settle() {
         if (storage.errorHandler.failed()) {
             return;
@@ -170,7 +171,7 @@ public final class StoreCloser {
         if (components.writes.sealer.await() != null) {
             storage.logger.debug("closed with unsealed segments; the next open will seal them", null);
         }
-        components.maintenance.deletedSegments.restoreBeforeClose();
+        failure = components.maintenance.deletedFiles.restoreBeforeClose();
         if (storage.errorHandler.failed()) {
             return;
         }

@@ -71,9 +71,9 @@ public final class StoreComponents {
     }
 
     /**
-     * Checks the process lock, whose loss appends would not notice, looks for deleted segments, paces the keydir image
-     * and the scrub, and updates the STATS file. Returns the delay until the next whole second, so that all stores
-     * share one wake-up.
+     * Checks the process lock, whose loss appends would not notice, looks for deleted files, paces the keydir image and
+     * the scrub, and updates the STATS file. Returns the delay until the next whole second, so that all stores share
+     * one wake-up.
      */
     private long tick() {
         storage.errorHandler.retryAnnouncement();
@@ -81,7 +81,7 @@ public final class StoreComponents {
             storage.directory.keepLock();
             maintenance.imageSaver.tick();
             maintenance.scrubber.tick();
-            maintenance.deletedSegments.tick();
+            maintenance.deletedFiles.tick();
             writes.tick();
             if (statsFile.update()) {
                 storage.errorHandler.recoverable().succeeded(Work.STATS);

@@ -82,11 +82,11 @@ public final class WritePath {
         this.blobs = new Blobs(storage, blobCommit);
     }
 
-    /** Called once per second. Appends would not notice that their file was deleted, and no backup has them yet. */
+    /** Called once per second. Appends would not notice that their file is lost, and no backup has them yet. */
     void tick() {
         sealer.tick();
-        if (log.hasDeletedFile()) {
-            queue.forceThen(log::roll);
+        if (log.hasLostFile()) {
+            queue.forceThen(log::leaveLostFiles);
         }
     }
 

@@ -85,12 +85,12 @@ class ForeignSegmentTest {
     }
 
     @Test
-    void mergeRefusesOneThatArrivesWhileTheStoreIsOpen() throws IOException {
+    void openStoreRestoresTheSegmentThatItReplaces() throws IOException {
         try (Stave store = ours.open()) {
             ours.copyIn(theirs.fileWith(".seg", "THEM"));
-            assertEquals(0, store.merge().recordsCopied());
+            store.merge();
         }
-        assertContains(FOREIGN, ours.run(3, "verify"));
+        ours.assertIntact();
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.stave.cli;
 
 import static io.stave.cli.SampleStore.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -9,7 +10,9 @@ import io.stave.CheckpointOptions;
 import io.stave.CheckpointReport;
 import io.stave.CorruptionException;
 import io.stave.Stave;
+import io.stave.engine.io.RealDirectory;
 import io.stave.engine.support.QuietLog;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -67,6 +70,17 @@ class LastCopyTest {
         sample.run(0, "repair");
         assertEquals(1, new SampleStore(update(COPY).preserved()).files(".blob").size());
         assertRestoresAll(first);
+    }
+
+    /** A repair needs the writer stopped, which may have the only copy. */
+    @Test
+    void verifyAsksToKeepTheWriterOfAMissingSegment() throws IOException {
+        Files.delete(sample.files(".seg").get(0));
+        try (RealDirectory writer = RealDirectory.open(sample.path);
+                Closeable unused = writer.tryLock("LOCK")) {
+            assertContains("do not stop the writer", sample.run(3, "verify"));
+        }
+        assertFalse(sample.run(3, "verify").contains("do not stop"));
     }
 
     @Test

@@ -22,7 +22,6 @@ import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -102,48 +101,6 @@ class MovedStoreTest {
         store.close();
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void deletedActiveSegmentIsRestoredByTheRunningStoreOrItsClose(boolean closesAtOnce) throws IOException {
-        try (Stave store = Stave.open(root)) {
-            store.put(new byte[2], KEY);
-            Path segment = root.resolve(store.stats().segments().get(0).fileName());
-            Files.delete(segment);
-            store.put(KEY, KEY);
-            if (!closesAtOnce) {
-                Background.await(() -> Files.exists(segment));
-                store.put(new byte[3], KEY);
-            }
-        }
-        try (Stave store = Stave.open(root)) {
-            assertArrayEquals(KEY, store.get(new byte[2]));
-            assertArrayEquals(KEY, store.get(KEY));
-            assertEquals(closesAtOnce ? 2 : 3, store.stats().keys());
-        }
-    }
-
-    @Test
-    void closeRestoresStoreWhoseFilesWereAllDeleted() throws IOException {
-        for (int i = 1; i <= 3; i++) {
-            try (Stave store = Stave.open(root)) {
-                store.put(new byte[i], KEY);
-            }
-        }
-        try (Stave store = Stave.open(root)) {
-            store.put(KEY, KEY);
-            try (Stream<Path> files = Files.list(root)) {
-                for (Path file : files.toList()) {
-                    Files.deleteIfExists(file);
-                }
-            }
-        }
-        try (Stave store = Stave.open(root)) {
-            for (byte[] key : List.of(new byte[1], new byte[2], new byte[3], KEY)) {
-                assertArrayEquals(KEY, store.get(key));
-            }
-        }
-    }
-
     /** A move to another file system does this. Later writes would be lost, so none may be acknowledged. */
     @Test
     void writerStopsIfItsDirectoryIsDeleted() throws IOException {
@@ -153,8 +110,12 @@ class MovedStoreTest {
         while (Files.exists(path)) {
             deleteExistingFiles(path);
         }
+        Background.await(
+                () -> !store.health().problems().isEmpty() && !store.health().writable());
+        assertTrue(store.health().describe().contains("Do not close it yet"), store.health()::describe);
+        assertArrayEquals(KEY, store.get(KEY));
         StoreFailedException stopped = assertThrows(StoreFailedException.class, store::close);
-        assertTrue(stopped.getCause() instanceof LockLostException, stopped::toString);
+        assertTrue(stopped.getMessage().contains("Do not close it yet"), stopped::toString);
     }
 
     /** The store may be replacing its STATS file concurrently. */

@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -10,14 +11,21 @@ import io.stave.MergePolicy;
 import io.stave.Snapshot;
 import io.stave.WriteOptions;
 import io.stave.engine.common.ScrubSettings;
+import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.format.segment.SegmentLink;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.segments.StoreFiles;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
-/** Another program deletes segments of an open store, which restores them from their mappings (I1). */
+/** Another program deletes or replaces files of an open store, which restores them from memory (I1). */
 final class DeletionDrill {
 
     private static final int KEYS = 60;
@@ -42,6 +50,9 @@ final class DeletionDrill {
                             dice,
                             drill::loseAll,
                             drill::loseDuringWork,
+                            drill::loseWhileIdle,
+                            drill::moveAwayAndBack,
+                            drill::replaceDamagedSegment,
                             drill::lackSpace,
                             drill::atSizeLimit,
                             drill::failRestores,
@@ -118,6 +129,78 @@ final class DeletionDrill {
         assertDurable();
     }
 
+    /** No write or close is needed for the MANIFEST, or for a next segment that it lists ahead of its use. */
+    private void loseWhileIdle() {
+        fill();
+        if (run.either(dice)) {
+            side.reopen();
+        } else {
+            side.putBatch(0, 12, 200);
+            side.put(0, side.value(10), SideStore.SYNC);
+        }
+        run.idle(Duration.ofSeconds(2));
+        if (dice.oneIn(2)) {
+            delete(Disks.list(side.files, ".seg"));
+        } else {
+            delete(List.of(ManifestFile.NAME));
+        }
+        run.idle(CHECK);
+        assertEquals(List.of(), side.store().health().problems());
+        assertDurable();
+    }
+
+    /** A move to another file system makes copies. Some are outdated when they return, and writes go on. */
+    private void moveAwayAndBack() {
+        fill();
+        side.work(dice.upTo(40));
+        side.put(0, side.value(10), SideStore.SYNC);
+        run.idle(Duration.ofSeconds(2));
+        Map<String, byte[]> away = new TreeMap<>();
+        Disks.list(side.files, ".seg").forEach(name -> away.put(name, Disks.read(side.files, name)));
+        if (dice.oneIn(2)) {
+            away.put(ManifestFile.NAME, Disks.read(side.files, ManifestFile.NAME));
+        }
+        delete(List.copyOf(away.keySet()));
+        if (run.either(dice)) {
+            side.work(5);
+            run.idle(Duration.ofMillis(dice.upTo(4_000)));
+        }
+        run.log("move the files back");
+        away.forEach((name, content) -> Disks.moveIn(side.files, name, content));
+        side.work(dice.upTo(40));
+        side.store().sync();
+        run.idle(CHECK);
+        assertEquals(List.of(), side.store().health().problems());
+        side.check();
+        assertDurable();
+    }
+
+    /** The store takes the operator's file if that is intact, and otherwise keeps it in the quarantine. */
+    private void replaceDamagedSegment() {
+        fill();
+        String segment = side.newest(0).file();
+        byte[] other = Disks.read(side.files, segment);
+        side.newest(0).damageIn(side.files);
+        assertThrows(CorruptionException.class, () -> side.read(side.store(), 0));
+        byte[] own = Disks.read(side.files, segment);
+        boolean isIntact = run.either(dice);
+        if (!isIntact) {
+            other[SegmentHeader.LENGTH + SegmentLink.LENGTH] ^= 1;
+        }
+        Disks.moveIn(side.files, segment, other);
+        run.idle(CHECK);
+        if (isIntact) {
+            assertEquals(List.of(), side.store().health().problems());
+            side.check();
+            assertDurable();
+        } else {
+            assertFalse(health().contains("deleted"), this::health);
+            assertArrayEquals(other, Disks.read(side.files.subdirectory(StoreFiles.QUARANTINE), segment));
+            byte[] restored = Disks.read(side.files, segment);
+            assertArrayEquals(Arrays.copyOf(own, restored.length), restored);
+        }
+    }
+
     /** Health warns until there is room for the copies. Reads then use them, which frees the deleted files. */
     private void lackSpace() {
         fill();
@@ -164,8 +247,10 @@ final class DeletionDrill {
         run.idle(Duration.ofSeconds(45));
         assertTrue(health().contains("Do not stop this process") && health().contains("are damaged"), this::health);
         if (run.either(dice)) {
-            side.close();
-            run.assertWarned("closing without " + segment);
+            assertEquals(
+                    segment,
+                    assertThrows(CorruptionException.class, side.engine()::close)
+                            .file());
             assertEquals(List.of(), Disks.list(side.files, ".seg.tmp"));
         } else {
             side.process().refusesToWrite = name -> false;

@@ -101,6 +101,18 @@ final class Disks {
         to.damage(name, read(from, name));
     }
 
+    /** Puts a new file in the place of any that has this name, as {@code mv} does. It is not synced. */
+    static void moveIn(SimulatedDirectory disk, String name, byte[] content) {
+        try {
+            disk.delete(name);
+            try (WritableFile file = disk.create(name)) {
+                file.write(ByteBuffer.wrap(content), 0);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     static void delete(SimulatedDirectory disk, String... names) {
         try {
             for (String name : names) {

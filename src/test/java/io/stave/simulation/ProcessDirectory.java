@@ -486,6 +486,11 @@ final class ProcessDirectory implements StoreDirectory {
         }
 
         @Override
+        public boolean isUnlinked() {
+            return mapping.isUnlinked();
+        }
+
+        @Override
         public boolean canLend() {
             return hardware.lendsMappings();
         }

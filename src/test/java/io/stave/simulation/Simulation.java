@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Stave;
@@ -176,6 +177,13 @@ final class Simulation {
         ledger.make(Check.LOG, () -> {
             if (bugs.first() != null) {
                 throw new AssertionError("the store has logged " + bugs.first(), bugs.first());
+            }
+            if (!scenario.isDrill() && !includes(Operation.DELETE_ACTIVE)) {
+                assertEquals(
+                        List.of(),
+                        warnings.stream()
+                                .filter(warning -> warning.contains("another program has"))
+                                .toList());
             }
         });
     }

@@ -20,6 +20,8 @@ import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.recovery.OrphanFiles;
 import io.stave.engine.recovery.StrayFiles;
 import io.stave.engine.repair.DictionaryCopies;
+import io.stave.engine.segments.StoreFiles;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -208,13 +210,25 @@ public record Anomaly(
         String advice = (hintGood ? "put the affected keys again or delete them, and merge. Otherwise " : "")
                 + mend(store)
                 + ". It keeps all intact records and lists what is lost; also check the disk";
-        return lost(damage, recovery, advice);
+        return lost(damage, recovery, waitForWriter(store, damage) + advice);
     }
 
     /** Damage in a segment that is not sealed. */
     static Anomaly inLog(StoreDirectory store, CorruptionException damage) {
         String advice = mend(store) + ". It keeps all intact records and lists what is lost; also check the disk";
-        return lost(damage, OPEN_FAILS, advice);
+        return lost(damage, OPEN_FAILS, waitForWriter(store, damage) + advice);
+    }
+
+    /** A repair needs the writer stopped, which would destroy the only copy of a deleted segment. */
+    private static String waitForWriter(StoreDirectory store, CorruptionException damage) {
+        try {
+            return NO_FILE.equals(damage.actual()) && store.isLocked(StoreFiles.LOCK)
+                    ? "do not stop the writer: it has the only copy of this file, and restores it as soon as the disk"
+                            + " has room. Only if the writer has stopped writing, "
+                    : "";
+        } catch (IOException e) {
+            return "";
+        }
     }
 
     /** A segment and a MANIFEST from different forks of the store. A good hint shows that the MANIFEST is right. */

@@ -7,6 +7,7 @@ import io.stave.RecoveryReport;
 import io.stave.StoreFailedException;
 import io.stave.StoreListener;
 import io.stave.engine.events.JfrEvents;
+import io.stave.internal.Advice;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Set;
@@ -167,8 +168,8 @@ public final class EventDispatcher implements AutoCloseable {
     public void stopped(Throwable failure) {
         JfrEvents.stop(store, failure);
         logger.error(
-                "the store has stopped writing: " + failure
-                        + ". Reads still work. To recover, close the store, fix that cause, and open it again.",
+                "the store has stopped writing: " + failure + ". Reads still work. "
+                        + Advice.of(failure, "To recover, close the store, fix that cause, and open it again."),
                 failure);
         enqueue(each -> each.stopped(new StoreFailedException(failure)));
     }

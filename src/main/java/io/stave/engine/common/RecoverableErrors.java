@@ -21,9 +21,9 @@ public final class RecoverableErrors {
     /** Kinds of work that can fail transiently, most important first. */
     public enum Work {
         RESTORES(
-                "another program has deleted a segment, and the store cannot restore it",
-                "Do not stop this process, which has its only copy; free disk space, and the store will try again",
-                "no segment is missing any more"),
+                "another program has deleted or replaced files of the store",
+                "Do not stop this process, which has their only copy; it restores them as soon as the disk has room",
+                "no file is missing any more"),
         /** Puts and deletes, except for a full disk, which {@code DiskSpace} reports. */
         WRITES(
                 "writes fail",

@@ -1,5 +1,8 @@
 package io.stave.engine.damage;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import io.stave.CorruptionException;
+import io.stave.StaveException;
 import io.stave.engine.common.RecoverableErrors.Work;
 import io.stave.engine.common.Worker;
 import io.stave.engine.io.ForceFailedException;
@@ -8,125 +11,172 @@ import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.merge.Merger;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.segments.SegmentRestorer;
+import io.stave.engine.segments.StoreFiles;
 import io.stave.engine.storage.Storage;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.HashSet;
+import java.nio.file.NoSuchFileException;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Restores the sealed segments that another program has deleted, on the {@code stave-restore} worker. The operating
- * system keeps a deleted file while it is mapped, so its records are lost only when this process lets go of it (I1).
- * The sealer does the same for the active segment.
+ * Restores the sealed segments and the MANIFEST that another program has deleted or replaced, on the
+ * {@code stave-restore} worker. The operating system keeps a deleted file while it is mapped, so its records are lost
+ * only when this process lets go of it (I1). The sealer restores the unsealed segments, and health reports both kinds.
  */
-public final class DeletedSegments {
+public final class DeletedFiles {
 
-    /** Each check lists the directory. */
-    private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(10);
+    /** Every file is checked within this many seconds. */
+    private static final int PERIOD_SECONDS = 10;
+
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    /** How long to wait for the sealer to restore a segment. */
+    private static final long SEAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** Each check is a system call. */
+    private static final int MIN_CHECKS_PER_SECOND = 32;
 
     private final Storage store;
     private final Merger merger;
     private final DamageMonitor damage;
-    private final Worker worker;
-
-    /** Not subject to the size limit, which still counts the deleted file. */
+    private final SegmentRestorer restorer;
     private final StoreDirectory volume;
+    private final Worker worker;
 
     private volatile boolean closed;
 
-    /** Confined to the caller of {@link #tick}. */
-    private long nextCheck;
+    /** Whether the worker has been woken, and has yet to find that nothing is missing. */
+    private volatile boolean restoring;
 
-    public DeletedSegments(Storage store, Merger merger, DamageMonitor damage) {
+    // Confined to the caller of tick.
+    private int nextSegment;
+    private int ticks;
+
+    public DeletedFiles(Storage store, Merger merger, DamageMonitor damage) {
         this.store = store;
         this.merger = merger;
         this.damage = damage;
         this.volume = store.limit.volume();
-        this.nextCheck = store.settings.clock().nanos() + CHECK_NANOS;
+        this.restorer = new SegmentRestorer(volume, store.reclaimer, store.logger);
         this.worker = store.worker("stave-restore", this::restoreInBackground);
     }
 
-    /** Called once per second. */
+    /** Called once per second. One deleted file makes the worker check all. */
     public void tick() {
-        long now = store.settings.clock().nanos();
-        if (now - nextCheck >= 0 && !store.errorHandler.failed()) {
-            nextCheck = now + CHECK_NANOS;
-            if (!find().isEmpty()) {
-                worker.wake();
+        if (!restoring && !store.errorHandler.failed() && (isNextSegmentLost() || isManifestLost())) {
+            restoring = true;
+            worker.wake();
+        }
+    }
+
+    private boolean isNextSegmentLost() {
+        List<Segment> segments = store.segments.list();
+        int checks = Math.min(segments.size(), MIN_CHECKS_PER_SECOND + segments.size() / PERIOD_SECONDS);
+        for (int i = 0; i < checks; i++) {
+            nextSegment = (nextSegment + 1) % segments.size();
+            if (isLost(segments.get(nextSegment))) {
+                return true;
             }
         }
+        return false;
+    }
+
+    private boolean isManifestLost() {
+        ticks = (ticks + 1) % PERIOD_SECONDS;
+        return ticks == 0 && store.manifestEditor.isFileLost();
+    }
+
+    /** In this order, because a merge deletes its inputs only after it has replaced them. */
+    private boolean isLost(Segment segment) {
+        return segment.isFileLost() && store.segments.isUnreplaced(segment) && !segment.isEmpty();
+    }
+
+    private List<Segment> lostSegments() {
+        return store.segments.list().stream().filter(this::isLost).toList();
+    }
+
+    private static String names(List<Segment> segments) {
+        return StoreFiles.describe(segments.stream().map(Segment::name).toList());
     }
 
     private long restoreInBackground() {
         try {
-            for (Segment segment : find()) {
-                merger.lendSpace(() -> closed ? 0 : restore(segment));
+            if (!closed && !store.errorHandler.failed()) {
+                return restoreAll();
             }
-        } catch (OutOfMemoryError e) {
+        } catch (StaveException | OutOfMemoryError e) {
             store.errorHandler.recoverable().failed(Work.RESTORES, e);
+            return RETRY_NANOS;
         }
         return Worker.UNTIL_WOKEN;
     }
 
-    /** Takes the last chance. Call it after {@link #close}, once no merge can run. */
-    public void restoreBeforeClose() {
-        for (Segment segment : find()) {
-            if (restore(segment) == 0) {
-                store.logger.warn(
-                        "closing without " + segment.name() + ", which another program has deleted. Run 'stave repair',"
-                                + " with --from=BACKUPS if you have any.",
-                        null);
-            }
+    /** Returns the delay until the next attempt. */
+    private long restoreAll() {
+        List<Segment> lost = lostSegments();
+        if (!lost.isEmpty()) {
+            store.errorHandler.recoverable().failed(Work.RESTORES, new NoSuchFileException(names(lost)));
         }
-    }
-
-    /** Returns the deleted segments. If there are none, health stops reporting earlier failures. */
-    private List<Segment> find() {
-        List<Segment> deleted = new ArrayList<>();
-        try {
-            Set<String> names = new HashSet<>(volume.list());
-            for (Segment segment : store.segments.list()) {
-                if (segment.state() == Segment.State.SEALED && !names.contains(segment.name()) && isDeleted(segment)) {
-                    deleted.add(segment);
-                }
-            }
-            if (deleted.isEmpty()) {
-                store.errorHandler.recoverable().succeeded(Work.RESTORES);
-            }
-        } catch (IOException e) {
-            store.logger.debug("could not look for deleted segments", e);
+        long delay = 0;
+        for (Segment segment : lost) {
+            delay = Math.max(delay, merger.lendSpace(() -> closed ? 0 : restore(segment)));
         }
-        return deleted;
+        store.manifestEditor.restoreFile(store.logger);
+        if (!lostSegments().isEmpty()) {
+            return Math.max(delay, SEAL_NANOS);
+        }
+        store.errorHandler.recoverable().succeeded(Work.RESTORES);
+        restoring = false;
+        return Worker.UNTIL_WOKEN;
     }
 
-    /** In this order, because a merge deletes its inputs only after it has replaced them. */
-    private boolean isDeleted(Segment segment) throws IOException {
-        return !volume.exists(segment.name()) && store.segments.isUnreplaced(segment);
+    /**
+     * Takes the last chance. Call it after {@link #close}, once no merge can run and the log is sealed.
+     *
+     * @return what the close must throw, or null if no segment is missing
+     */
+    public @Nullable CorruptionException restoreBeforeClose() {
+        lostSegments().forEach(this::restore);
+        List<Segment> lost = lostSegments();
+        if (lost.isEmpty()) {
+            return null;
+        }
+        return new CorruptionException(
+                lost.get(0).name(),
+                0,
+                "a segment that the MANIFEST lists",
+                "no file",
+                "Another program has deleted or replaced " + names(lost)
+                        + ", and the store has closed without restoring"
+                        + " that. Run 'stave repair', with --from=BACKUPS if you have any.");
     }
 
-    /** Returns the bytes that it has restored. No merge may run, since it would release the mapping. */
+    /** Returns the delay until the next attempt, or 0. No merge may run, since it would release the mapping. */
+    @CanIgnoreReturnValue
     private long restore(Segment segment) {
-        long restored = 0;
         try {
-            if (!store.errorHandler.failed() && isDeleted(segment)) {
-                makeRoom(segment);
-                segment.restoreFile(volume, store.logger);
-                restored = segment.length();
+            if (!store.errorHandler.failed() && segment.state() == Segment.State.SEALED && isLost(segment)) {
+                if (!restorer.adopt(segment, segment.listed())) {
+                    makeRoom(segment);
+                    restorer.copy(segment, segment.listed());
+                }
                 damage.verifyLater(segment.name()); // it may have been marked as missing, and have lost its hint too
-                segment.mapAgain(volume, store.reclaimer);
                 store.reclaimer.await(); // the next copy may need the space of the deleted file
             }
+            return 0;
         } catch (ForceFailedException | LockLostException e) {
             store.errorHandler.fail(e);
+            return 0;
         } catch (IOException e) {
             store.errorHandler.recoverable().failed(Work.RESTORES, e);
+            return RETRY_NANOS;
+        } finally {
+            if (store.space.tight() && !store.errorHandler.failed()) {
+                store.space.refill();
+            }
         }
-        if (store.space.tight() && !store.errorHandler.failed()) {
-            store.space.refill();
-        }
-        return restored;
     }
 
     /** Checks first, so that each attempt does not fill the disk for a moment. */

@@ -86,6 +86,15 @@ final class FileMapping implements Mapping {
     }
 
     @Override
+    public boolean isUnlinked() {
+        try {
+            return !name.isSameFile();
+        } catch (IOException e) {
+            return false; // a failing disk is reported by the next write
+        }
+    }
+
+    @Override
     public void release() {
         file.close();
         memory.release();

@@ -86,6 +86,14 @@ public interface Mapping {
         }
     }
 
+    /**
+     * Whether the mapped file no longer has its name, because it was deleted or replaced. False if that cannot be told.
+     * Costs one system call, and is safe during and after a release.
+     */
+    default boolean isUnlinked() {
+        return false;
+    }
+
     /** Ends a loan. Must be called exactly once per {@link #lend}. Ending the last loan frees a released mapping. */
     default void endLoan() {}
 

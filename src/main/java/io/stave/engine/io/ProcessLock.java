@@ -55,6 +55,8 @@ final class ProcessLock implements Closeable {
     /** How long a confirmation is valid. One for each append would take longer than the append. */
     private static final long LEASE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
+    private static final String DIRECTORY_DELETED = "was deleted together with the directory";
+
     private final String key;
     private final PinnedDirectory directory;
     private final String name;
@@ -272,6 +274,9 @@ final class ProcessLock implements Closeable {
                             "is locked by another process, because other code in this process closed the file and dropped the lock";
                 }
             }
+            if (DIRECTORY_DELETED.equals(lossReason)) {
+                throw LockLostException.ofDeletedDirectory(directory.path());
+            }
             if (lossReason != null) {
                 throw new LockLostException(directory.path(), name + " " + lossReason);
             }
@@ -343,7 +348,7 @@ final class ProcessLock implements Closeable {
             lossReason = "was deleted while this process had the store open, and another process is recreating it";
             return;
         } catch (NoSuchFileException e) {
-            lossReason = "was deleted together with the directory while this process had the store open";
+            lossReason = DIRECTORY_DELETED;
             return;
         } catch (IOException e) {
             return; // the disk may be full, and the pending operation may free space

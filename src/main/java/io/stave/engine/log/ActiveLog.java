@@ -128,8 +128,7 @@ public final class ActiveLog implements AutoCloseable {
                     bytesToCopy(group),
                     group.puts() == 0 ? Long.MAX_VALUE : urgentBytes,
                     loan);
-            appender = appenderFor(group, bytes);
-            appender.reserve(bytes);
+            appender = reserve(group, bytes);
             if (!space.isLow()) {
                 appender.zeroAhead(bytes); // a nearly full disk needs the space for records
             }
@@ -172,6 +171,21 @@ public final class ActiveLog implements AutoCloseable {
         return Failures.translate(doing, e, errorHandler);
     }
 
+    private SegmentAppender reserve(GroupRecords group, long bytes) throws IOException {
+        SegmentAppender appender = appenderFor(group, bytes);
+        try {
+            appender.reserve(bytes);
+        } catch (IOException e) {
+            if (!appender.isFileLost()) {
+                throw e;
+            }
+            leaveLostFiles(); // a file without a name cannot be mapped
+            appender = appenderFor(group, bytes);
+            appender.reserve(bytes);
+        }
+        return appender;
+    }
+
     private SegmentAppender appenderFor(GroupRecords group, long bytes) throws IOException {
         long firstSequence = group.sequence(0);
         if (group.hasDropRecords() && (active == null || !active.header().allowsDrops())) {
@@ -198,7 +212,7 @@ public final class ActiveLog implements AutoCloseable {
      */
     private void switchToDropFormat() {
         manifestEditor.allowDrops();
-        SegmentAppender outdated = next.takeIfWithoutDrops();
+        SegmentAppender outdated = next.takeIf(prepared -> !prepared.header().allowsDrops());
         if (outdated != null) {
             unsealed.add(outdated); // the sealer removes an empty segment
         }
@@ -437,9 +451,18 @@ public final class ActiveLog implements AutoCloseable {
         }
     }
 
-    /** Whether the file of an unsealed segment was deleted. Its seal restores it. */
-    public boolean hasDeletedFile() {
-        return unsealed.stream().anyMatch(SegmentAppender::isFileDeleted);
+    /** Whether another program has deleted or replaced the file of an unsealed segment, or of the next one. */
+    public boolean hasLostFile() {
+        return next.isFileLost() || unsealed.stream().anyMatch(SegmentAppender::isFileLost);
+    }
+
+    /** Continues in a new file. The sealer restores the lost ones, or removes them if they are empty. Leader only. */
+    public void leaveLostFiles() {
+        SegmentAppender lost = next.takeIf(SegmentAppender::isFileLost);
+        if (lost != null) {
+            unsealed.add(lost);
+        }
+        roll();
     }
 
     /** Writes most of what was appended to the disk, without making it durable. A failure stops the store. */

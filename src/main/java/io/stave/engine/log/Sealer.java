@@ -9,7 +9,6 @@ import io.stave.engine.common.StoreLog;
 import io.stave.engine.common.Worker;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.io.ForceFailedException;
-import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.lock.Platform;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ManifestEditor;
@@ -17,6 +16,7 @@ import io.stave.engine.segments.ObsoleteFiles;
 import io.stave.engine.segments.Reclaimer;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.segments.SegmentAppender;
+import io.stave.engine.segments.SegmentRestorer;
 import io.stave.engine.storage.Storage;
 import java.io.IOException;
 import java.util.List;
@@ -38,7 +38,7 @@ public final class Sealer {
     /** A retry may scan the segment for its hint. */
     private static final long RETRY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    private final StoreDirectory volume;
+    private final SegmentRestorer restorer;
     private final ObsoleteFiles obsoleteFiles;
     private final ManifestEditor manifestEditor;
     private final LiveSegments segments;
@@ -60,7 +60,7 @@ public final class Sealer {
 
     /** Creates a sealer that runs {@code afterSeal} after each segment. */
     public Sealer(Storage store, HintProducer hints, Runnable afterSeal) {
-        this.volume = store.limit.volume(); // the size limit still counts a deleted file
+        this.restorer = new SegmentRestorer(store.limit.volume(), store.reclaimer, store.logger);
         this.obsoleteFiles = new ObsoleteFiles(store.directory);
         this.manifestEditor = store.manifestEditor;
         this.segments = store.segments;
@@ -200,8 +200,8 @@ public final class Sealer {
     }
 
     private void seal(SegmentAppender appender, ListedSegment entry) throws ForceFailedException {
-        if (appender.isFileDeleted()) {
-            restore(appender.segment());
+        if (appender.isFileLost()) {
+            restore(appender.segment(), entry);
         }
         boolean hasZeros = unmapZeros(appender); // first, so that its readers leave during the fsyncs
         hints.make(entry, appender.segment(), appender.drops().records());
@@ -212,9 +212,11 @@ public final class Sealer {
         }
     }
 
-    private void restore(Segment segment) {
+    private void restore(Segment segment, ListedSegment entry) {
         try {
-            segment.restoreFile(volume, logger);
+            if (!restorer.adopt(segment, entry)) {
+                restorer.copy(segment, entry);
+            }
         } catch (IOException e) {
             throw Failures.translate(
                     "restoring the deleted segment " + segment.name() + " from memory", e, errorHandler);

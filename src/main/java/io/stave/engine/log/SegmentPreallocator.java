@@ -16,6 +16,7 @@ import io.stave.engine.storage.Storage;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,7 +39,7 @@ final class SegmentPreallocator {
     private final Worker worker;
 
     /** The next segment, possibly still being created. Completes with null if creation fails. */
-    private @Nullable CompletableFuture<@Nullable SegmentAppender> next;
+    private volatile @Nullable CompletableFuture<@Nullable SegmentAppender> next;
 
     private boolean behind;
 
@@ -114,15 +115,22 @@ final class SegmentPreallocator {
         next = null;
     }
 
-    /** Gives up the next segment if its format allows no drops, and returns it. Otherwise returns null. */
+    /** Gives up the next segment if it is unusable, and returns it. Otherwise returns null. */
     @Nullable
-    SegmentAppender takeIfWithoutDrops() {
+    SegmentAppender takeIf(Predicate<SegmentAppender> unusable) {
         SegmentAppender prepared = next == null ? null : Platform.join(next);
-        if (prepared == null || prepared.header().allowsDrops()) {
+        if (prepared == null || !unusable.test(prepared)) {
             return null;
         }
         next = null;
         return prepared;
+    }
+
+    /** Whether the next segment is ready, but has lost its file. Any thread may call this. */
+    boolean isFileLost() {
+        CompletableFuture<@Nullable SegmentAppender> requested = next;
+        SegmentAppender prepared = requested == null ? null : requested.getNow(null);
+        return prepared != null && prepared.isFileLost();
     }
 
     /** Stops the worker and returns the unused preallocated segment, or null. */

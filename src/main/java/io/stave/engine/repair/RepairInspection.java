@@ -183,9 +183,7 @@ final class RepairInspection {
             if (!check(directory, segment)) {
                 withoutBlobs.add(segment);
             }
-            return segment.damaged()
-                    ? "it is marked as damaged, but is intact now or once a backup has mended it"
-                    : null;
+            return segment.damaged() ? "it was found damaged earlier, and no record of it is lost" : null;
         } catch (CorruptionException e) {
             return describe(e);
         } catch (NoSuchFileException e) {

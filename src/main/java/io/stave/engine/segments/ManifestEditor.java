@@ -1,10 +1,13 @@
 package io.stave.engine.segments;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.stave.CorruptionException;
+import io.stave.FormatVersionException;
 import io.stave.StaveException;
 import io.stave.StoreFullException;
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.Failures;
+import io.stave.engine.common.StoreLog;
 import io.stave.engine.format.manifest.History;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
@@ -20,6 +23,7 @@ import io.stave.engine.io.StoreId;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -237,6 +241,29 @@ public final class ManifestEditor {
             return edited ? manifest : recovered;
         } finally {
             mutex.unlock();
+        }
+    }
+
+    /** Whether another program has deleted the file, or replaced it with one of another generation. */
+    public boolean isFileLost() {
+        mutex.lock();
+        try {
+            return ManifestFile.generation(directory) != installed().generation();
+        } catch (NoSuchFileException | CorruptionException | FormatVersionException e) {
+            return true;
+        } catch (IOException e) {
+            return false; // a failing disk is reported by the next write
+        } finally {
+            mutex.unlock();
+        }
+    }
+
+    /** Installs a MANIFEST if {@link #isFileLost}. */
+    public void restoreFile(StoreLog logger) {
+        if (isFileLost()) {
+            edit(Manifest::next);
+            logger.warn(
+                    "another program has deleted or replaced the MANIFEST, which the store has written again.", null);
         }
     }
 

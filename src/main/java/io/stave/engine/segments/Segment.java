@@ -2,7 +2,6 @@ package io.stave.engine.segments;
 
 import io.stave.SegmentStats;
 import io.stave.StoreIOException;
-import io.stave.engine.common.StoreLog;
 import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Stamp;
@@ -16,8 +15,6 @@ import io.stave.engine.io.Mapping;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
-import io.stave.engine.io.WritableFile;
-import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicLong;
@@ -198,6 +195,11 @@ public final class Segment implements SegmentSource {
     /** The used length, including the header. */
     public long length() {
         return length;
+    }
+
+    /** Whether it has only its header. */
+    public boolean isEmpty() {
+        return length == SegmentHeader.LENGTH;
     }
 
     public SegmentCompression compression() {
@@ -442,33 +444,9 @@ public final class Segment implements SegmentSource {
         return previous;
     }
 
-    /**
-     * Writes the file again from the mapping, after another program has deleted it. The caller must prevent appends,
-     * and the release of the mapping.
-     */
-    public void restoreFile(StoreDirectory directory, StoreLog logger) throws IOException {
-        String temporary = name + ".tmp";
-        Closeable leftover = () -> directory.delete(temporary);
-        directory.delete(temporary);
-        try (leftover) {
-            try (WritableFile copy = directory.create(temporary)) {
-                copy.write(mapping.buffer().slice(0, (int) length), 0);
-                copy.force();
-            }
-            directory.rename(temporary, name);
-            directory.forceNames();
-        }
-        logger.warn(
-                "another program has deleted " + name + ", which the store has restored from memory. Run 'stave verify'"
-                        + " to see whether other files are missing.",
-                null);
-    }
-
-    /** Maps the file that has this name now. The deleted one frees its disk space once its readers have left. */
-    public void mapAgain(StoreDirectory directory, Reclaimer reclaimer) throws IOException {
-        try (ReadableFile file = directory.open(name)) {
-            reclaimer.retire(remap(file.map(length))::release);
-        }
+    /** Whether another program has deleted or replaced the file, so that only this process still has its records. */
+    public boolean isFileLost() {
+        return mapping.isUnlinked();
     }
 
     /** Called after an append, before its locations are published. */

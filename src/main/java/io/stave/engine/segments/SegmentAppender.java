@@ -17,6 +17,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.file.NoSuchFileException;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -191,7 +192,7 @@ public final class SegmentAppender implements Closeable {
     }
 
     public boolean isEmpty() {
-        return segment.length() == SegmentHeader.LENGTH;
+        return segment.isEmpty();
     }
 
     /** Whether {@code bytes} more fit within the capacity. An empty segment accepts any amount. */
@@ -246,9 +247,18 @@ public final class SegmentAppender implements Closeable {
         length = Math.min(length, needed + directory.maxHoleBytes());
         zeros.claim(Long.MAX_VALUE); // no background write may extend the file concurrently
         file.extend(length);
-        Mapping longer = map(directory, segment.name(), length);
+        Mapping previous = remap(map(directory, segment.name(), length));
         mapped = length;
-        retire.accept(segment.remap(longer));
+        retire.accept(previous);
+    }
+
+    /** A mapping is made by name. It must not replace the only copy of the records if that name has another file. */
+    private Mapping remap(Mapping byName) throws IOException {
+        if (isFileLost()) {
+            byName.release();
+            throw new NoSuchFileException(segment.name(), null, "another program has replaced it");
+        }
+        return segment.remap(byName);
     }
 
     /**
@@ -409,13 +419,9 @@ public final class SegmentAppender implements Closeable {
         marked = offset;
     }
 
-    /** Whether another program has deleted the file, so that only this process still has its records. */
-    public boolean isFileDeleted() {
-        try {
-            return !isEmpty() && !directory.exists(segment.name());
-        } catch (IOException e) {
-            return false; // a failing disk is reported by the next write
-        }
+    /** See {@link Segment#isFileLost}. */
+    public boolean isFileLost() {
+        return segment.isFileLost();
     }
 
     /** Records that a checkpoint ends the segment. It links the file, whose length must not change after that. */
@@ -438,7 +444,7 @@ public final class SegmentAppender implements Closeable {
             if (readable.length() - length <= length / SLACK_DIVISOR) {
                 return false;
             }
-            Mapping longer = segment.remap(readable.map(length));
+            Mapping longer = remap(readable.map(length));
             reclaimer.retire(() -> {
                 longer.release();
                 zerosUnmapped = true;

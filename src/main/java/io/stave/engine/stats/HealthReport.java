@@ -15,6 +15,7 @@ import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
 import io.stave.engine.segments.StoreFiles;
 import io.stave.engine.storage.Storage;
+import io.stave.internal.Advice;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -69,9 +70,9 @@ public final class HealthReport {
     private void reportFailure(List<String> problems) {
         Throwable cause = errorHandler.cause();
         if (cause != null) {
-            problems.add(
-                    "The store " + store + " has stopped writing after a failure: " + cause
-                            + ". Reads still work. Close it, fix that cause, and reopen it to recover the acknowledged writes.");
+            problems.add("The store " + store + " has stopped writing after a failure: " + cause
+                    + ". Reads still work. "
+                    + Advice.of(cause, "Close it, fix that cause, and reopen it to recover the acknowledged writes."));
         }
     }
 

@@ -540,6 +540,10 @@ public final class SimulatedDirectory implements StoreDirectory {
         return began(new SimulatedMapping(this, node, name, (int) position, (int) length));
     }
 
+    synchronized boolean isNamed(SimulatedDisk.Node node, String name) {
+        return disk.find(name) == node;
+    }
+
     /** Applies faults to a read of an open file. */
     void checkRead(Fault.Call call, String name) throws IOException {
         gate.fail(gate.faults().next(call), name);

@@ -82,6 +82,11 @@ final class SimulatedMapping implements Mapping {
     }
 
     @Override
+    public boolean isUnlinked() {
+        return !directory.isNamed(node, name);
+    }
+
+    @Override
     public void release() {
         synchronized (directory) {
             if (buffer != null) {

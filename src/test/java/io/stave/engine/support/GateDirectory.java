@@ -497,6 +497,11 @@ public final class GateDirectory implements StoreDirectory {
         }
 
         @Override
+        public boolean isUnlinked() {
+            return mapping.isUnlinked();
+        }
+
+        @Override
         public boolean canLend() {
             return mapping.canLend();
         }
