@@ -52,6 +52,7 @@ final class DeletionDrill {
                             drill::loseDuringWork,
                             drill::loseWhileIdle,
                             drill::moveAwayAndBack,
+                            drill::outgrowMapping,
                             drill::replaceDamagedSegment,
                             drill::lackSpace,
                             drill::atSizeLimit,
@@ -90,11 +91,15 @@ final class DeletionDrill {
         side.put(0, side.value(10), SideStore.SYNC);
         run.idle(Duration.ofSeconds(2));
         List<String> hints = delete(Disks.list(side.files, ".hint"));
-        delete(Disks.list(side.files, ".seg"));
+        String first = delete(Disks.list(side.files, ".seg")).get(0);
         side.check();
         if (run.either(dice)) {
             side.close();
         } else {
+            side.slowDownFsyncs(Duration.ofSeconds(1));
+            run.idle(Duration.ofSeconds(2));
+            assertTrue(health().contains(first) && health().contains("Do not stop this process"), this::health);
+            side.slowDownFsyncs(Duration.ZERO);
             run.idle(CHECK);
             assertEquals(List.of(), side.store().health().problems());
             assertTrue(Disks.list(side.files, ".hint").containsAll(hints), "hints are missing");
@@ -134,15 +139,14 @@ final class DeletionDrill {
         fill();
         if (run.either(dice)) {
             side.reopen();
+            delete(List.of(ManifestFile.NAME));
         } else {
             side.putBatch(0, 12, 200);
             side.put(0, side.value(10), SideStore.SYNC);
-        }
-        run.idle(Duration.ofSeconds(2));
-        if (dice.oneIn(2)) {
-            delete(Disks.list(side.files, ".seg"));
-        } else {
-            delete(List.of(ManifestFile.NAME));
+            run.idle(Duration.ofSeconds(2));
+            delete(Disks.list(side.files, ".seg").stream()
+                    .filter(name -> side.records(side.files, name).isEmpty())
+                    .toList());
         }
         run.idle(CHECK);
         assertEquals(List.of(), side.store().health().problems());
@@ -172,6 +176,21 @@ final class DeletionDrill {
         run.idle(CHECK);
         assertEquals(List.of(), side.store().health().problems());
         side.check();
+        assertDurable();
+    }
+
+    /** A longer mapping is made by name, which must neither fail a write nor map another file. */
+    private void outgrowMapping() {
+        side.options = side.options.segmentLength(16 << 20).blobThreshold(1 << 20);
+        side.open();
+        side.put(0, 10);
+        String segment = deleteSegmentOf(0);
+        if (run.either(dice)) {
+            Disks.moveIn(side.files, segment, new byte[3 << 20]);
+        }
+        IntStream.range(1, 4).forEach(key -> side.put(key, new byte[450_000], SideStore.SYNC));
+        side.check();
+        run.idle(CHECK);
         assertDurable();
     }
 
@@ -212,7 +231,8 @@ final class DeletionDrill {
             side.process().refusesToCreate = name -> name.endsWith(".seg.tmp") && attempts.incrementAndGet() < 0;
             side.files.capacity(0);
             run.idle(CHECK);
-            assertTrue(health().contains("Do not stop this process"), this::health);
+            assertTrue(
+                    health().contains("Do not stop this process") && health().contains("its copy needs"), this::health);
             assertEquals(0, attempts.get(), "copies that cannot fit");
             side.files.capacity(Configuration.LARGE_VOLUME);
             run.idle(CHECK.multipliedBy(2));
