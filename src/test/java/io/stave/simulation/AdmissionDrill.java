@@ -53,6 +53,8 @@ final class AdmissionDrill {
                             drill::freeOtherValues,
                             drill::compete,
                             drill::waitForThoseAhead,
+                            drill::duringMerge,
+                            drill::mergeOnCrowdedDisk,
                             drill::crowd));
             side.check();
             side.reopen();
@@ -92,6 +94,57 @@ final class AdmissionDrill {
                                 .orElseThrow()
                         > 3 * 100 * 100,
                 "drops need room in MANIFESTs");
+    }
+
+    /** A merge takes the space for its output from the reserve, so puts can still use all spare bytes. */
+    private void duringMerge() {
+        boolean hadRoom = run.either(dice);
+        int spare = (hadRoom ? 10_000 : 19_000) + dice.below(1_000);
+        int freedLater = hadRoom ? 0 : spare;
+        side.files.capacity(SmallVolume.BYTES - freedLater);
+        openWithGarbage(30_000);
+        volume.fillUntil(spare - freedLater);
+        side.files.capacity(SmallVolume.BYTES);
+        CompletableFuture<?> merge = startSlowMerge();
+        StoreFullException refusal = assertThrows(
+                StoreFullException.class, () -> IntStream.range(0, 60).forEach(key -> side.put(key, 500)));
+        assertTrue(refusal.needed().isPresent(), () -> "an admitted put has failed: " + refusal);
+        assertTrue(side.versions[5] > 0 && !merge.isDone(), "too few puts during the merge");
+        Simulation.join(merge);
+    }
+
+    /** It frees nothing for puts whose space another program has taken, which would take that too. */
+    private void mergeOnCrowdedDisk() {
+        openWithGarbage(300_000);
+        side.files.capacity(side.files.used());
+        CompletableFuture<?> merge = startSlowMerge();
+        assertTrue(Disks.read(side.files, "RESERVE").length > 10_000, "the merge has released the reserve");
+        Simulation.join(merge);
+        side.files.capacity(SmallVolume.BYTES);
+    }
+
+    private void openWithGarbage(int spare) {
+        side.open();
+        volume.fillUntil(spare);
+        side.delete(SmallVolume.FIRST_FILLER);
+        side.seal();
+        run.idle(Duration.ofSeconds(20)); // for STATS
+    }
+
+    /** Returns once the merge has written its output, which it then takes seconds to fsync. */
+    private CompletableFuture<?> startSlowMerge() {
+        run.idle(Duration.ofSeconds(3));
+        CompletableFuture<?> merge = run.scheduler.start(() -> {
+            Thread merging = Thread.currentThread();
+            side.process().beforeSegmentSync = () -> {
+                if (Thread.currentThread() == merging) {
+                    run.scheduler.sleep(Duration.ofSeconds(5).toNanos());
+                }
+            };
+            side.mergeSegmentsOf(SmallVolume.FIRST_FILLER + 1);
+        });
+        run.idle(Duration.ofSeconds(1));
+        return merge;
     }
 
     private int overhead(int key) {

@@ -112,7 +112,7 @@ enum Operation {
     BLOB_DRILL(3, BlobDrill::run),
     DAMAGE_DRILL(4, DamageDrill::run),
     BACKUP_DRILL(2, BackupDrill::run),
-    ADMISSION_DRILL(3, AdmissionDrill::run),
+    ADMISSION_DRILL(4, AdmissionDrill::run),
     RELIEF_DRILL(5, ReliefDrill::run),
     GROWTH_DRILL(2, GrowthDrill::run),
     BACKLOG_DRILL(4, BacklogDrill::run),

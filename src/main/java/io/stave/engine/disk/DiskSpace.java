@@ -99,6 +99,9 @@ public final class DiskSpace {
     /** Bytes that may be appended before free space is checked again. */
     private long credit;
 
+    /** The last append that took a reading, and its credit. Other writers leave that much free. */
+    private volatile long granted;
+
     /** Estimated bytes still available to puts. */
     private long left = Long.MAX_VALUE;
 
@@ -287,7 +290,8 @@ public final class DiskSpace {
             file.keepFree(bytes); // or a refill could take the space back before it is written
             appendUsesReserve = true;
         }
-        makeRoom(bytes);
+        granted = bytes + credit;
+        makeRoom(bytes, credit);
     }
 
     /** Ends an append, whether it has succeeded or not. */
@@ -561,7 +565,7 @@ public final class DiskSpace {
                 checkHint(id, spareWithMargin() >= 0, "merges and deletes");
             } else {
                 checkHint(id, available() - bytes >= shares().merge(), "merges");
-                makeRoom(bytes);
+                makeRoom(bytes, granted);
             }
             writer.write();
         } finally {
@@ -578,7 +582,7 @@ public final class DiskSpace {
     /** Reserves space for merge output, taking it from the reserve file if necessary. Merges only. */
     public Reservation reserveOutput(long bytes) throws IOException {
         Reservation reserved = round.new Reservation(bytes);
-        makeRoom(bytes);
+        makeRoom(bytes, granted);
         return reserved;
     }
 
@@ -635,10 +639,14 @@ public final class DiskSpace {
         return file.all() + rootReservedBytes();
     }
 
-    /** Truncates the reserve file if fewer than {@code bytes} are free. */
-    private void makeRoom(long bytes) throws IOException {
+    /** Truncates the reserve file until {@code bytes} fit next to the appends that will take no reading. */
+    private void makeRoom(long bytes, long forAppends) throws IOException {
         long slack = DiskShares.slack(file.volumeBytes());
         long missing = bytes + slack - directory.usableBytes() - rootReservedBytes();
+        if (missing + forAppends > 0) {
+            // Their space may be spent by now, or taken by another program.
+            missing += Math.min(forAppends, Math.max(0, file.all() - shares().floorForPuts()));
+        }
         if (missing > 0) {
             file.shrink(missing + slack);
         }
