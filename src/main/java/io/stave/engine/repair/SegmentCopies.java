@@ -159,6 +159,10 @@ final class SegmentCopies {
             if (copy.length() < end) {
                 throw new CorruptionException(name, copy.length(), end + " bytes", "a shorter file");
             }
+            long length;
+            try (ReadableFile own = store.open(name)) {
+                length = Math.max(own.length(), end);
+            }
             ReadableFile own = store.open(name);
             FileView.Source source = (target, position) -> {
                 int count = target.remaining();
@@ -174,7 +178,7 @@ final class SegmentCopies {
                 target.position(target.limit());
                 return count;
             };
-            return new FileView(name, Math.max(own.length(), end), source, () -> {
+            return new FileView(name, length, source, () -> {
                 try (copy) {
                     own.close();
                 }
