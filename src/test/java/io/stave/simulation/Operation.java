@@ -158,6 +158,7 @@ enum Operation {
     ROLL_DRILL(2, RollDrill::run),
     QUARANTINE_DRILL(2, QuarantineDrill::run),
     DELETION_DRILL(6, DeletionDrill::run),
+    IO_ERROR_DRILL(3, IoErrorDrill::run),
     HEAP_DRILL(2, HeapDrill::run);
 
     /** Each of these is a run of its own. They are listed in rounds, as often as their weight says. */

@@ -42,6 +42,11 @@ final class ProcessDirectory implements StoreDirectory {
         }
     }
 
+    static final String IO_ERROR = "Input/output error";
+
+    /** Whether the next file operation of this process fails, on any of its disks. */
+    BooleanSupplier failsCall = () -> false;
+
     /** The files that cannot be opened for reading. Their mappings still work. */
     final Set<String> unreadable = new HashSet<>();
 
@@ -153,9 +158,9 @@ final class ProcessDirectory implements StoreDirectory {
     private void enter(Call call, String name, long position) throws IOException {
         LockOrder.checkIo();
         hardware.call(call, name, position);
-        if (isDead()) {
-            IOException killed = new KilledException(name);
-            throw call == Call.FORCE || call == Call.FORCE_NAMES ? new ForceFailedException(name, killed) : killed;
+        if (isDead() || root.failsCall.getAsBoolean()) {
+            IOException cause = isDead() ? new KilledException(name) : new IOException(name + ": " + IO_ERROR);
+            throw call == Call.FORCE || call == Call.FORCE_NAMES ? new ForceFailedException(name, cause) : cause;
         }
         root.callsLeft--;
         if (--root.callsUntilError == 0) {
@@ -165,7 +170,7 @@ final class ProcessDirectory implements StoreDirectory {
 
     private static void failIf(boolean fails, String name) throws IOException {
         if (fails) {
-            throw new IOException(name + ": Input/output error");
+            throw new IOException(name + ": " + IO_ERROR);
         }
     }
 
@@ -420,6 +425,7 @@ final class ProcessDirectory implements StoreDirectory {
 
         @Override
         public long length() throws IOException {
+            failIf(root.failsCall.getAsBoolean(), name());
             return file.length();
         }
 
@@ -427,6 +433,7 @@ final class ProcessDirectory implements StoreDirectory {
         public int read(ByteBuffer target, long position) throws IOException {
             hardware.call(Call.READ, name(), position);
             onRead.accept(name());
+            failIf(root.failsCall.getAsBoolean(), name());
             Integer bad = badSectors.get(name());
             failIf(bad != null && position < bad + 4096 && position + target.remaining() > bad, name());
             return file.read(target, position);
