@@ -72,12 +72,14 @@ class MovedStoreTest {
         Stave store = Stave.open(root);
         store.put(KEY, KEY);
         Files.delete(root.resolve("LOCK"));
+        Files.move(root.resolve("OWNER"), root.resolve("OWNER.moved"));
         Files.createFile(root.resolve("LOCK")); // as another process would
         Map<String, Object> before = files();
         StoreFailedException stopped = assertThrows(StoreFailedException.class, store::close);
         assertTrue(stopped.getCause() instanceof LockLostException, stopped::toString);
         assertEquals(before, files());
         // This process keeps running but no longer owns the store, so it must not lock others out.
+        Files.move(root.resolve("OWNER.moved"), root.resolve("OWNER"));
         assertFalse(Files.readString(root.resolve("OWNER")).contains("pid="));
         assertArrayEquals(KEY, valueIn(root));
     }
@@ -90,6 +92,7 @@ class MovedStoreTest {
         store.put(KEY, KEY);
         // This JVM knows that it holds LOCK, so the second writer locks a new file elsewhere.
         try (RealDirectory second = RealDirectory.open(Files.createDirectory(root.resolve("second")))) {
+            Files.delete(root.resolve("OWNER"));
             Files.move(Files.createFile(root.resolve("new")), root.resolve("LOCK"), StandardCopyOption.ATOMIC_MOVE);
             Closeable lock = second.tryLock("LOCK");
             second.awaitEarlierLock();

@@ -127,6 +127,7 @@ class SharedThreadsTest {
 
         Stave idle = open(RealDirectory.open(path), OPTIONS);
         Background.await(() -> Files.exists(path.resolve("STATS")));
+        Files.delete(path.resolve("OWNER"));
         Files.move(Files.createFile(path.resolve("other")), path.resolve("LOCK"), StandardCopyOption.ATOMIC_MOVE);
         Background.await(() -> !idle.health().writable());
         assertThrows(StoreFailedException.class, idle::close);

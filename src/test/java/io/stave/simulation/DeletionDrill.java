@@ -233,6 +233,7 @@ final class DeletionDrill {
             run.idle(CHECK);
             assertTrue(
                     health().contains("Do not stop this process") && health().contains("its copy needs"), this::health);
+            assertTrue(health().contains(segments.get(0) + ", " + segments.get(1)), this::health);
             assertEquals(0, attempts.get(), "copies that cannot fit");
             side.files.capacity(Configuration.LARGE_VOLUME);
             run.idle(CHECK.multipliedBy(2));
@@ -265,7 +266,11 @@ final class DeletionDrill {
         side.process().refusesToWrite = name -> name.endsWith(".seg.tmp");
         String segment = deleteSegmentOf(0);
         run.idle(Duration.ofSeconds(45));
-        assertTrue(health().contains("Do not stop this process") && health().contains("are damaged"), this::health);
+        assertTrue(health().contains("Do not stop this process") && health().contains(segment), this::health);
+        assertFalse(health().contains("are damaged"), this::health);
+        String refusal =
+                assertThrows(CorruptionException.class, side::checkpoint).getMessage();
+        assertTrue(refusal.contains("Do not stop this process"), refusal);
         if (run.either(dice)) {
             assertEquals(
                     segment,

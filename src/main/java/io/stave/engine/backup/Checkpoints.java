@@ -276,8 +276,13 @@ public final class Checkpoints implements CheckpointView.Source {
             case INTACT ->
                 Failures.withAdvice(
                         e,
-                        "The store's own file is intact, so the damage is in the destination. Check that disk, and"
-                                + " choose a new directory.");
+                        "The store's own file is intact now, so repeat the checkpoint. If that fails too, the damage is"
+                                + " in the destination: check that disk, and choose a new directory.");
+            case LOST ->
+                Failures.withAdvice(
+                        e,
+                        "Another program has deleted or replaced the file. Do not stop this process, which has its"
+                                + " only copy and restores it. Then repeat the checkpoint.");
             case GONE ->
                 Failures.withAdvice(
                         e, "No live record is affected, and the store has removed the file. Repeat the checkpoint.");

@@ -22,7 +22,8 @@ public final class RecoverableErrors {
     public enum Work {
         RESTORES(
                 "another program has deleted or replaced files of the store",
-                "Do not stop this process, which has their only copy; it restores them as soon as the disk has room",
+                "Do not stop this process, which has their only copy and restores them. If the disk is full, free space"
+                        + " outside the store, and close its readers, which keep the deleted files too",
                 "no file is missing any more"),
         /** Puts and deletes, except for a full disk, which {@code DiskSpace} reports. */
         WRITES(
@@ -98,9 +99,14 @@ public final class RecoverableErrors {
 
     /** Records that work has failed, was rolled back, and will be retried. */
     public void failed(Work work, Throwable cause) {
+        failed(work, "", cause);
+    }
+
+    /** The same, with what the work concerns. The cause is null if the work has yet to be tried. */
+    public void failed(Work work, String subject, @Nullable Throwable cause) {
         mutex.lock();
         try {
-            String reason = cause.toString();
+            String reason = cause == null ? subject : subject.isEmpty() ? cause.toString() : subject + ". " + cause;
             String message = work.begins + ": " + reason + (reason.endsWith(".") ? " " : ". ") + work.advice + ".";
             long now = clock.nanos();
             Failing before = failing.get(work);

@@ -59,6 +59,8 @@ public final class DamageMonitor {
         /** The store no longer has the file: only dead records were damaged, or it was replaced meanwhile. */
         GONE,
         DAMAGED,
+        /** Another program has deleted or replaced it, and {@link DeletedFiles} will restore it. */
+        LOST,
         /** It is no sealed segment or blob, or cannot be read now. */
         UNKNOWN
     }
@@ -197,6 +199,7 @@ public final class DamageMonitor {
 
     /** A failure counts only if the file is still in use afterwards, since a merge or a write may have deleted it. */
     private Verdict verify(String file) {
+        boolean wasLost = isLost(file); // it may be restored during the read
         try {
             Verdict verdict = read(file);
             if (verdict == Verdict.INTACT) {
@@ -206,6 +209,10 @@ public final class DamageMonitor {
         } catch (CorruptionException e) {
             if (!isInUse(file)) {
                 return Verdict.GONE;
+            }
+            if (wasLost || isLost(file)) {
+                damage.add(e); // so that the next tick finds it
+                return Verdict.LOST;
             }
             store.events.corruption(e);
             return Verdict.DAMAGED;
@@ -235,6 +242,11 @@ public final class DamageMonitor {
         }
         SegmentVerifier.scan(store.directory, segment.listed(), record -> ensureOpen());
         return Verdict.INTACT;
+    }
+
+    private boolean isLost(String file) {
+        Segment segment = store.segments.named(file);
+        return segment != null && store.segments.isLost(segment);
     }
 
     private boolean isInUse(String file) {

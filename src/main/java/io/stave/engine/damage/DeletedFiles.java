@@ -15,7 +15,6 @@ import io.stave.engine.segments.SegmentRestorer;
 import io.stave.engine.segments.StoreFiles;
 import io.stave.engine.storage.Storage;
 import java.io.IOException;
-import java.nio.file.NoSuchFileException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -65,36 +64,28 @@ public final class DeletedFiles {
 
     /** Called once per second. One deleted file makes the worker check all. */
     public void tick() {
-        if (!restoring && !store.errorHandler.failed() && (isNextSegmentLost() || isManifestLost())) {
+        if (!restoring && !store.errorHandler.failed() && (isAnySegmentLost() || isManifestLost())) {
             restoring = true;
             worker.wake();
         }
     }
 
-    private boolean isNextSegmentLost() {
+    /** Checks the next few in turn, and those that have failed a read. */
+    private boolean isAnySegmentLost() {
         List<Segment> segments = store.segments.list();
         int checks = Math.min(segments.size(), MIN_CHECKS_PER_SECOND + segments.size() / PERIOD_SECONDS);
         for (int i = 0; i < checks; i++) {
             nextSegment = (nextSegment + 1) % segments.size();
-            if (isLost(segments.get(nextSegment))) {
+            if (store.segments.isLost(segments.get(nextSegment))) {
                 return true;
             }
         }
-        return false;
+        return store.damage.segments().stream().anyMatch(store.segments::isLost);
     }
 
     private boolean isManifestLost() {
         ticks = (ticks + 1) % PERIOD_SECONDS;
         return ticks == 0 && store.manifestEditor.isFileLost();
-    }
-
-    /** In this order, because a merge deletes its inputs only after it has replaced them. */
-    private boolean isLost(Segment segment) {
-        return segment.isFileLost() && store.segments.isUnreplaced(segment) && !segment.isEmpty();
-    }
-
-    private List<Segment> lostSegments() {
-        return store.segments.list().stream().filter(this::isLost).toList();
     }
 
     private static String names(List<Segment> segments) {
@@ -115,16 +106,16 @@ public final class DeletedFiles {
 
     /** Returns the delay until the next attempt. */
     private long restoreAll() {
-        List<Segment> lost = lostSegments();
+        List<Segment> lost = store.segments.lost();
         if (!lost.isEmpty()) {
-            store.errorHandler.recoverable().failed(Work.RESTORES, new NoSuchFileException(names(lost)));
+            store.errorHandler.recoverable().failed(Work.RESTORES, names(lost), null);
         }
         long delay = 0;
         for (Segment segment : lost) {
             delay = Math.max(delay, merger.lendSpace(() -> closed ? 0 : restore(segment)));
         }
         store.manifestEditor.restoreFile(store.logger);
-        if (!lostSegments().isEmpty()) {
+        if (!store.segments.lost().isEmpty()) {
             return Math.max(delay, SEAL_NANOS);
         }
         store.errorHandler.recoverable().succeeded(Work.RESTORES);
@@ -138,8 +129,8 @@ public final class DeletedFiles {
      * @return what the close must throw, or null if no segment is missing
      */
     public @Nullable CorruptionException restoreBeforeClose() {
-        lostSegments().forEach(this::restore);
-        List<Segment> lost = lostSegments();
+        store.segments.lost().forEach(this::restore);
+        List<Segment> lost = store.segments.lost();
         if (lost.isEmpty()) {
             return null;
         }
@@ -157,7 +148,9 @@ public final class DeletedFiles {
     @CanIgnoreReturnValue
     private long restore(Segment segment) {
         try {
-            if (!store.errorHandler.failed() && segment.state() == Segment.State.SEALED && isLost(segment)) {
+            if (!store.errorHandler.failed()
+                    && segment.state() == Segment.State.SEALED
+                    && store.segments.isLost(segment)) {
                 if (!restorer.adopt(segment, segment.listed())) {
                     makeRoom(segment);
                     restorer.copy(segment, segment.listed());
@@ -170,7 +163,7 @@ public final class DeletedFiles {
             store.errorHandler.fail(e);
             return 0;
         } catch (IOException e) {
-            store.errorHandler.recoverable().failed(Work.RESTORES, e);
+            store.errorHandler.recoverable().failed(Work.RESTORES, names(store.segments.lost()), e);
             return RETRY_NANOS;
         } finally {
             if (store.space.tight() && !store.errorHandler.failed()) {

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** A directory that reports every change of a file's length to a {@link DiskLimit}, and has only its space. */
@@ -191,6 +192,11 @@ final class LimitedDirectory implements StoreDirectory {
     @Override
     public void awaitEarlierLock() {
         files.awaitEarlierLock();
+    }
+
+    @Override
+    public void keepReplacedLockIf(BooleanSupplier isLastHolder) {
+        files.keepReplacedLockIf(isLastHolder);
     }
 
     @Override

@@ -4,7 +4,6 @@ import io.stave.internal.Advice;
 import java.io.IOException;
 import java.io.Serial;
 import java.nio.file.Path;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Signals that the directory or its lock may now belong to another process. The operation changed nothing, and no
@@ -34,10 +33,11 @@ public final class LockLostException extends IOException implements Advice {
 
     /** Without its directory, the store's records exist only in the mappings of this process. */
     @Override
-    public @Nullable String advice() {
+    public String advice() {
         return directoryDeleted
                 ? "Do not close it yet, because this process may have the only copy of its data. First copy its entries"
                         + " into another store."
-                : null;
+                : "If its segments were deleted or replaced too, first copy its entries into another store. Then close"
+                        + " it, and open it again once no other process writes to it.";
     }
 }

@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,6 +68,9 @@ final class ProcessLock implements Closeable {
 
     /** Whether this process has created the file, so that another may still hold a deleted one. */
     private volatile boolean isNewFile;
+
+    /** Null if a replaced file always ends the lock. */
+    private volatile @Nullable BooleanSupplier isLastHolder;
 
     private volatile long confirmedAt = acquiredAt - LEASE_NANOS;
 
@@ -268,7 +272,9 @@ final class ProcessLock implements Closeable {
                         return true;
                     });
                 } else if (!present.equals(fileKey)) {
-                    lossReason = "was deleted while this process had the store open, and has been recreated";
+                    if (!takeOverReplacement()) {
+                        lossReason = "was deleted while this process had the store open, and has been recreated";
+                    }
                 } else if (!reacquire()) {
                     lossReason =
                             "is locked by another process, because other code in this process closed the file and dropped the lock";
@@ -335,6 +341,50 @@ final class ProcessLock implements Closeable {
         return false;
     }
 
+    /** See {@link StoreDirectory#keepReplacedLockIf}. */
+    void keepReplacedIf(BooleanSupplier isLastHolder) {
+        this.isLastHolder = isLastHolder;
+    }
+
+    /** Retries, because a program that copies the directory may not have copied the proof yet. */
+    @GuardedBy("lock")
+    @SuppressWarnings("GuardedBy") // the lambda runs before the lock is released
+    private boolean takeOverReplacement() {
+        BooleanSupplier proof = isLastHolder;
+        for (int i = 0; proof != null && i < ATTEMPTS; i++) {
+            try {
+                if (proof.getAsBoolean() && exclusively(key, directory, name, file -> lockReplacement())) {
+                    return proof.getAsBoolean(); // another process may have come and gone meanwhile
+                }
+            } catch (IOException e) {
+                return false; // the copy may belong to another user
+            }
+            Interrupts.sleepThrough(PAUSE_NANOS);
+        }
+        return false;
+    }
+
+    @GuardedBy("lock")
+    @SuppressWarnings("GuardedBy") // no other thread knows the new instance
+    private boolean lockReplacement() throws IOException {
+        Object present = directory.fileKey(name); // first, so that a further replacement is noticed
+        ProcessLock taken = present == null ? null : tryLock(key, directory, name);
+        if (taken == null) {
+            return false;
+        }
+        switchTo(taken.channel, taken.regions, present);
+        return true;
+    }
+
+    @GuardedBy("lock")
+    private void switchTo(AsynchronousFileChannel other, @Nullable Regions held, @Nullable Object otherKey)
+            throws IOException {
+        channel.close();
+        channel = other;
+        regions = held;
+        fileKey = otherKey;
+    }
+
     /** Locks a new file after the old one was deleted, since a lock on a deleted file excludes no process. */
     @GuardedBy("lock")
     private void lockNewFile() throws IOException {
@@ -359,10 +409,7 @@ final class ProcessLock implements Closeable {
             lossReason = "was deleted while this process had the store open, and another process has locked a new one";
             return;
         }
-        channel.close();
-        channel = created;
-        regions = taken;
-        fileKey = directory.fileKey(name);
+        switchTo(created, taken, directory.fileKey(name));
     }
 
     @Override

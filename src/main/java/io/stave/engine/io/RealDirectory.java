@@ -25,6 +25,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The {@link StoreDirectory} implementation for the real file system. */
@@ -387,6 +388,14 @@ public final class RealDirectory implements StoreDirectory {
         ProcessLock taken = lock;
         if (taken != null) {
             taken.awaitEarlierLease();
+        }
+    }
+
+    @Override
+    public void keepReplacedLockIf(BooleanSupplier isLastHolder) {
+        ProcessLock taken = lock;
+        if (taken != null) {
+            taken.keepReplacedIf(isLastHolder);
         }
     }
 

@@ -5,6 +5,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -190,6 +191,12 @@ public interface StoreDirectory extends Closeable {
 
     /** Waits until {@link #confirmLock} fails in a process whose lock file was deleted before this one locked. */
     default void awaitEarlierLock() {}
+
+    /**
+     * From now on, takes over a lock file that has replaced the original, if it is free and {@code isLastHolder} proves
+     * that no other process has held it. That function may read this directory.
+     */
+    default void keepReplacedLockIf(BooleanSupplier isLastHolder) {}
 
     /** Returns the free bytes available to this process. */
     long usableBytes() throws IOException;

@@ -71,11 +71,13 @@ final class InputReader implements Closeable {
         } catch (CorruptionException e) {
             throw damaged(input, e, entry);
         } catch (IOException e) {
-            context.logger()
-                    .warn(
-                            input.name() + " cannot be read and is skipped by this merge: " + e
-                                    + ". It will be retried; check the disk.",
-                            e);
+            if (!input.isFileLost()) { // that is reported when it is restored
+                context.logger()
+                        .warn(
+                                input.name() + " cannot be read and is skipped by this merge: " + e
+                                        + ". It will be retried; check the disk.",
+                                e);
+            }
             throw new UnmergeableSegmentException(input, null);
         }
     }

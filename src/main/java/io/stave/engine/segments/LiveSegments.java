@@ -168,4 +168,15 @@ public final class LiveSegments {
     public List<SegmentStats> stats() {
         return list().stream().map(Segment::stats).toList();
     }
+
+    /** Whether another program has deleted or replaced its file, so that only this process has its records. */
+    public boolean isLost(Segment segment) {
+        // In this order, because a merge deletes its inputs only after it has replaced them.
+        return segment.isFileLost() && isUnreplaced(segment) && !segment.isEmpty();
+    }
+
+    /** Makes a system call for each segment. */
+    public List<Segment> lost() {
+        return list().stream().filter(this::isLost).toList();
+    }
 }

@@ -61,6 +61,7 @@ public final class StoreLock implements Closeable {
     private final Closeable lock;
 
     private boolean released;
+    private volatile String ownerText = "";
 
     /** {@code OWNER}, kept open while the store is; null if there was no space for it. */
     private @Nullable WritableFile owner;
@@ -105,6 +106,14 @@ public final class StoreLock implements Closeable {
     }
 
     /**
+     * Keeps the lock if {@code LOCK} is replaced, as it is when all files are moved to another file system and back.
+     * Each holder deletes the {@code OWNER} that it finds, so there was no other while that file is this one's.
+     */
+    public void keepIfReplaced() {
+        directory.keepReplacedLockIf(() -> parse(ownerText).equals(readOwner(directory)));
+    }
+
+    /**
      * Whether the process named in {@code OWNER} is still running. An {@code OWNER} that was copied along with the
      * directory is ignored.
      */
@@ -132,12 +141,12 @@ public final class StoreLock implements Closeable {
     }
 
     private void writeOwner(String self) throws IOException {
-        String text = self + found();
+        ownerText = self + found();
         directory.delete(OWNER);
         try {
             WritableFile created = directory.create(OWNER);
             owner = created;
-            created.write(ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)), 0);
+            created.write(ByteBuffer.wrap(ownerText.getBytes(StandardCharsets.UTF_8)), 0);
         } catch (NoSpaceException e) {
             // A full disk must not prevent opening the store to empty it.
             new StoreLog(directory.path()).debug("no room for " + OWNER, e);
@@ -199,21 +208,23 @@ public final class StoreLock implements Closeable {
     }
 
     private static Properties readOwner(StoreDirectory directory) {
-        Properties owner = new Properties();
         try (ReadableFile file = directory.open(OWNER)) {
             ByteBuffer text = ByteBuffer.allocate((int) Math.min(file.length(), MAX_OWNER_LENGTH));
             file.read(text, 0);
-            String lines = new String(text.array(), 0, text.position(), StandardCharsets.UTF_8);
-            lines.lines().forEach(line -> {
-                int equals = line.indexOf('=');
-                if (equals > 0) {
-                    owner.setProperty(line.substring(0, equals), line.substring(equals + 1));
-                }
-            });
+            return parse(new String(text.array(), 0, text.position(), StandardCharsets.UTF_8));
         } catch (IOException e) {
-            // The exception will then report the holder as unknown.
-            return owner;
+            return new Properties(); // an exception will then report the holder as unknown
         }
+    }
+
+    private static Properties parse(String text) {
+        Properties owner = new Properties();
+        text.lines().forEach(line -> {
+            int equals = line.indexOf('=');
+            if (equals > 0) {
+                owner.setProperty(line.substring(0, equals), line.substring(equals + 1));
+            }
+        });
         return owner;
     }
 

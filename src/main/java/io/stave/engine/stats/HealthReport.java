@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Builds the result of {@code Stave.health()}. Takes no locks and has no side effects. Queries the file system once,
- * for each stray file, and for hard links if space is low.
+ * for each stray or damaged file, for hard links if space is low, and for each segment if the store has stopped.
  */
 public final class HealthReport {
 
@@ -48,32 +48,40 @@ public final class HealthReport {
     public StoreHealth ofClosed() {
         List<String> problems = new ArrayList<>();
         problems.add("The store " + store + " is closed. Open it again.");
-        reportFailure(problems);
+        reportFailure(problems, List.of());
         return new StoreHealth(false, false, false, lastForceSucceeded(), null, problems);
     }
 
     public StoreHealth ofOpen(ScrubState scrub) {
         List<String> problems = new ArrayList<>();
-        reportFailure(problems);
+        List<Segment> lost = errorHandler.failed() ? segments.lost() : List.of();
+        reportFailure(problems, lost);
         DiskRoom room = room(problems);
         if (ZstdLibrary.deferred() && segments.list().stream().anyMatch(Segment::isCompressed)) {
             problems.add("There was no room to unpack zstd-jni, so reads of compressed values in " + store
                     + " may fail. Free up space in the temporary directory; the next such read retries.");
         }
-        problems.addAll(errorHandler.recoverable().messages());
+        if (lost.isEmpty()) { // otherwise they would promise a restore
+            problems.addAll(errorHandler.recoverable().messages());
+        }
         reportDamage(problems);
         Optional.ofNullable(strays.problem()).ifPresent(problems::add);
         boolean writable = !errorHandler.failed() && !errorHandler.recoverable().failing(Work.WRITES);
         return new StoreHealth(true, true, writable, lastForceSucceeded(), room, problems, scrub.age(Platform.now()));
     }
 
-    private void reportFailure(List<String> problems) {
+    private void reportFailure(List<String> problems, List<Segment> lost) {
         Throwable cause = errorHandler.cause();
-        if (cause != null) {
-            problems.add("The store " + store + " has stopped writing after a failure: " + cause
-                    + ". Reads still work. "
-                    + Advice.of(cause, "Close it, fix that cause, and reopen it to recover the acknowledged writes."));
+        if (cause == null) {
+            return;
         }
+        String advice = lost.isEmpty()
+                ? Advice.of(cause, "Close it, fix that cause, and reopen it to recover the acknowledged writes.")
+                : "Do not close it yet, because this process may have the only copy of "
+                        + StoreFiles.describe(lost.stream().map(Segment::name).toList())
+                        + ", which another program has deleted or replaced. First copy its entries into another store.";
+        problems.add("The store " + store + " has stopped writing after a failure: " + cause + ". Reads still work. "
+                + advice);
     }
 
     private @Nullable DiskRoom room(List<String> problems) {
@@ -94,7 +102,10 @@ public final class HealthReport {
     }
 
     private void reportDamage(List<String> problems) {
-        List<String> files = damage.files();
+        List<String> files = new ArrayList<>(damage.files());
+        damage.segments().stream()
+                .filter(segments::isLost)
+                .forEach(lost -> files.remove(lost.name())); // intact in memory
         if (!files.isEmpty()) {
             problems.add("Records in " + StoreFiles.describe(files) + " of " + store
                     + " are damaged; other keys can be read. Check the disk. 'stave verify' names the affected keys:"

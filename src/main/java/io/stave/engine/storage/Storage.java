@@ -163,6 +163,7 @@ public final class Storage {
             throw new NoSuchFileException(ManifestFile.NAME, null, "there is no store, and createIfMissing is false");
         }
         lock = StoreLock.acquire(directory);
+        lock.keepIfReplaced();
         limit.measure();
     }
 
