@@ -31,7 +31,7 @@
     <dependency>
       <groupId>org.agrona</groupId>
       <artifactId>agrona</artifactId>
-      <version>2.6.1</version>
+      <version>2.7.2</version>
     </dependency>
 
     <!-- An application that uses compression, an adapter or Keydir.CHRONICLE adds the dependency itself. -->
@@ -101,7 +101,7 @@
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-annotations</artifactId>
-      <version>2.21</version>
+      <version>2.23</version>
       <scope>provided</scope>
       <optional>true</optional>
     </dependency>
@@ -128,14 +128,14 @@
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
-          <version>3.11.0</version>
+          <version>3.12.0</version>
           <configuration>
             <java>
               <includes>
                 <include>src/**/*.java</include>
               </includes>
               <palantirJavaFormat>
-                <version>2.80.0</version>
+                <version>2.103.0</version>
                 <formatJavadoc>true</formatJavadoc>
               </palantirJavaFormat>
               <removeUnusedImports/>
@@ -195,7 +195,7 @@
       <plugin>
         <groupId>biz.aQute.bnd</groupId>
         <artifactId>bnd-maven-plugin</artifactId>
-        <version>7.4.0</version>
+        <version>7.5.0</version>
         <executions>
           <execution>
             <phase>prepare-package</phase>
@@ -281,7 +281,7 @@
       <!-- The sources of the library and the crash test kit, for IDEs. -->
       <plugin>
         <artifactId>maven-source-plugin</artifactId>
-        <version>3.4.0</version>
+        <version>3.5.0</version>
         <configuration>
           <excludes>io/stave/cli/**</excludes>
         </configuration>
@@ -336,7 +336,7 @@
         <dependency>
           <groupId>org.pitest</groupId>
           <artifactId>pitest</artifactId>
-          <version>1.30.2</version>
+          <version>1.31.0</version>
           <scope>test</scope>
           <exclusions>
             <!-- Lincheck's release of it, which matches its other parts, is enough. -->
@@ -376,7 +376,7 @@
         <dependency>
           <groupId>org.apache.felix</groupId>
           <artifactId>org.apache.felix.framework</artifactId>
-          <version>7.0.5</version>
+          <version>8.1.0</version>
           <scope>test</scope>
           <exclusions>
             <exclusion>
@@ -389,7 +389,7 @@
         <dependency>
           <groupId>com.google.protobuf</groupId>
           <artifactId>protobuf-javalite</artifactId>
-          <version>3.25.5</version>
+          <version>4.37.1</version>
           <scope>test</scope>
         </dependency>
         <dependency>
@@ -560,6 +560,10 @@
       </activation>
       <properties>
         <skipTests>true</skipTests>
+        <skipITs>true</skipITs>
+        <stave.chronicle.skip>true</stave.chronicle.skip>
+        <stave.lincheck.skip>true</stave.lincheck.skip>
+        <stave.direct.skip>true</stave.direct.skip>
         <maven.javadoc.skip>true</maven.javadoc.skip>
       </properties>
     </profile>

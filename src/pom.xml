@@ -33,6 +33,7 @@
   </modules>
 
   <properties>
+    <!-- The build needs JDK 25, but its jars also run on 17 and 21, as those of every release have. -->
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- A fixed timestamp makes the jars reproducible. -->
@@ -75,13 +76,12 @@
       <dependency>
         <groupId>com.fasterxml.jackson.core</groupId>
         <artifactId>jackson-core</artifactId>
-        <version>2.21.9</version>
+        <version>2.23.1</version>
       </dependency>
       <dependency>
         <groupId>com.github.luben</groupId>
         <artifactId>zstd-jni</artifactId>
-        <!-- 1.6 unpacks its native library in a way that ZstdLibrary cannot redirect or clean up. -->
-        <version>1.5.7-28</version>
+        <version>1.6.0-3</version>
       </dependency>
       <dependency>
         <groupId>com.google.errorprone</groupId>
@@ -117,6 +117,7 @@
       <dependency>
         <groupId>net.openhft</groupId>
         <artifactId>chronicle-map</artifactId>
+        <!-- Maven Central lacks the dependencies of 2026.3. -->
         <version>2026.1</version>
         <exclusions>
           <exclusion>
@@ -158,7 +159,7 @@
       <dependency>
         <groupId>redis.clients</groupId>
         <artifactId>jedis</artifactId>
-        <version>7.0.0</version>
+        <version>8.0.2</version>
       </dependency>
     </dependencies>
   </dependencyManagement>
@@ -196,11 +197,11 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>build-helper-maven-plugin</artifactId>
-          <version>3.6.2</version>
+          <version>3.9.1</version>
         </plugin>
         <plugin>
           <artifactId>maven-enforcer-plugin</artifactId>
-          <version>3.7.0</version>
+          <version>3.8.0</version>
           <executions>
             <execution>
               <goals>
@@ -209,10 +210,10 @@
               <configuration>
                 <rules>
                   <requireJavaVersion>
-                    <version>[17,)</version>
+                    <version>[25,)</version>
                   </requireJavaVersion>
                   <requireMavenVersion>
-                    <version>[3.8,)</version>
+                    <version>[3.10,)</version>
                   </requireMavenVersion>
                   <requirePluginVersions/>
                   <dependencyConvergence/>
@@ -241,7 +242,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.5.6</version>
+          <version>3.7.0</version>
           <configuration>
             <!-- No flag that the library could depend on: applications set none (I12). -->
             <argLine>${stave.test.jit}</argLine>
@@ -267,10 +268,10 @@
             </execution>
           </executions>
         </plugin>
-        <!-- Crash tests. The one "verify" goal covers all executions. From 3.6 on, -DskipTests does not skip them. -->
+        <!-- Crash tests. The one "verify" goal covers all executions. -->
         <plugin>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.5.6</version>
+          <version>3.7.0</version>
           <configuration>
             <argLine>${stave.test.jit}</argLine>
             <!-- Names each test case of the Byteman suite after its rule. -->
@@ -326,7 +327,7 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>flatten-maven-plugin</artifactId>
-          <version>1.8.0</version>
+          <version>1.10.2</version>
           <configuration>
             <flattenMode>ossrh</flattenMode>
             <outputDirectory>${project.build.directory}</outputDirectory>
@@ -435,8 +436,7 @@
                     <path>
                       <groupId>com.google.errorprone</groupId>
                       <artifactId>error_prone_core</artifactId>
-                      <!-- The last version that runs on JDK 17. -->
-                      <version>2.42.0</version>
+                      <version>2.54.0</version>
                     </path>
                     <path>
                       <groupId>com.uber.nullaway</groupId>
@@ -536,6 +536,19 @@
         <stave.test.timeout>0</stave.test.timeout>
         <stave.test.seed/>
         <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Failsafe ignores -DskipTests by itself. -->
+      <id>skip-tests</id>
+      <activation>
+        <property>
+          <name>skipTests</name>
+          <value>true</value>
+        </property>
+      </activation>
+      <properties>
+        <skipITs>true</skipITs>
       </properties>
     </profile>
   </profiles>

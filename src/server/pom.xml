@@ -17,11 +17,11 @@
   <description>Stave over HTTP, gRPC and the Redis protocol, alone or as a Raft cluster.</description>
 
   <properties>
-    <!-- The version that JRaft was built with. protoc must match it. -->
-    <protobuf.version>3.25.5</protobuf.version>
-    <awssdk.version>2.59.7</awssdk.version>
+    <!-- Also that of protoc. Protobuf 4 does not support JRaft's generated code, and logs a warning for each of its types. -->
+    <protobuf.version>3.25.9</protobuf.version>
+    <awssdk.version>2.61.10</awssdk.version>
     <grpc.version>1.86.0</grpc.version>
-    <vertx.version>5.2.3</vertx.version>
+    <vertx.version>5.2.5</vertx.version>
     <forkCount>3</forkCount>
   </properties>
 
@@ -32,7 +32,7 @@
       <dependency>
         <groupId>io.netty</groupId>
         <artifactId>netty-bom</artifactId>
-        <version>4.2.20.Final</version>
+        <version>4.2.22.Final</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -116,7 +116,7 @@
     <dependency>
       <groupId>com.lmax</groupId>
       <artifactId>disruptor</artifactId>
-      <version>3.3.7</version>
+      <version>4.0.0</version>
     </dependency>
     <dependency>
       <groupId>commons-io</groupId>
@@ -136,7 +136,7 @@
     <dependency>
       <groupId>org.jctools</groupId>
       <artifactId>jctools-core</artifactId>
-      <version>2.1.1</version>
+      <version>4.0.7</version>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
@@ -231,7 +231,7 @@
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-annotations</artifactId>
-      <version>2.21</version>
+      <version>2.23</version>
       <scope>provided</scope>
     </dependency>
     <dependency>
@@ -272,9 +272,9 @@
       <plugin>
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
-        <version>3.10.3</version>
+        <version>5.1.14</version>
         <configuration>
-          <protocVersion>${protobuf.version}</protocVersion>
+          <protoc>${protobuf.version}</protoc>
           <sourceDirectories>
             <sourceDirectory>${project.basedir}/main/proto</sourceDirectory>
           </sourceDirectories>

@@ -1,12 +1,12 @@
 # After src/server/package/build:
 #   docker build -t stave:VERSION -f src/server/package/Dockerfile target
 
-FROM debian:12-slim AS runtime
-RUN apt-get update && apt-get install -y --no-install-recommends openjdk-17-jdk-headless
+FROM debian:13-slim AS runtime
+RUN apt-get update && apt-get install -y --no-install-recommends openjdk-25-jdk-headless
 RUN jlink --no-header-files --no-man-pages --output /runtime --add-modules \
-    java.logging,java.management,java.naming,java.sql,jdk.crypto.ec,jdk.jfr,jdk.management,jdk.net,jdk.unsupported
+    java.logging,java.management,java.naming,java.sql,jdk.jfr,jdk.management,jdk.net,jdk.unsupported
 
-FROM debian:12-slim
+FROM debian:13-slim
 COPY --from=runtime /runtime /opt/java
 ADD stave-*.tar.gz /opt
 RUN ln -s /opt/stave-*/stave /usr/local/bin/stave \

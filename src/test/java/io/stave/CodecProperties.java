@@ -112,7 +112,8 @@ class CodecProperties {
         checkMapped(Codec.STRING, "a\0b");
         checkMapped(pair(Codec.STRING, Codec.INSTANT), new Pair<>("a", Instant.EPOCH));
         assertThrows(
-                NullPointerException.class, () -> Codec.<String, Long>mapped(number -> null, Long::valueOf, Codec.LONG)
+                NullPointerException.class,
+                () -> Codec.<String, Long>mapped(number -> null, Long::valueOf, Codec.LONG)
                         .decode(new byte[8]));
     }
 

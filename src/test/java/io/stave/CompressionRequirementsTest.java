@@ -18,8 +18,11 @@ import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.module.ModuleFinder;
+import java.net.MalformedURLException;
 import java.net.URL;
 import java.net.URLClassLoader;
+import java.net.URLConnection;
+import java.net.URLStreamHandler;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
@@ -105,18 +108,38 @@ class CompressionRequirementsTest {
                 JUnitException.class);
         return new URLClassLoader(classPath, ClassLoader.getPlatformClassLoader()) {
             @Override
-            public InputStream getResourceAsStream(String name) {
-                InputStream resource = super.getResourceAsStream(name);
-                if (!name.contains("libzstd-jni")) {
-                    return resource;
+            public URL findResource(String name) {
+                URL resource = super.findResource(name);
+                try {
+                    return name.contains("libzstd-jni")
+                            ? new URL(null, "failing:" + name, failingReads(resource, reason, failing))
+                            : resource;
+                } catch (MalformedURLException e) {
+                    throw new AssertionError(e);
                 }
-                return new FilterInputStream(resource) {
+            }
+        };
+    }
+
+    private static URLStreamHandler failingReads(URL resource, String reason, BooleanSupplier failing) {
+        return new URLStreamHandler() {
+            @Override
+            protected URLConnection openConnection(URL url) {
+                return new URLConnection(url) {
                     @Override
-                    public int read(byte[] target) throws IOException {
-                        if (failing.getAsBoolean()) {
-                            throw new IOException(reason);
-                        }
-                        return super.read(target);
+                    public void connect() {}
+
+                    @Override
+                    public InputStream getInputStream() throws IOException {
+                        return new FilterInputStream(resource.openStream()) {
+                            @Override
+                            public int read(byte[] target) throws IOException {
+                                if (failing.getAsBoolean()) {
+                                    throw new IOException(reason);
+                                }
+                                return super.read(target);
+                            }
+                        };
                     }
                 };
             }

@@ -147,8 +147,9 @@ class OperationMatrixTest {
                 Named.of("typed drop of a prefix", space -> table(space).dropPrefix("a", SYNC)),
                 Named.of("typed drop of a component", space -> table(space).dropPrefix("a", Codec.STRING, SYNC)),
                 Named.of("typed", space -> table(space).delete("a", SYNC)),
-                Named.of("typed by version", space -> table(space)
-                        .delete("a", space.getEntry(KEY).version(), SYNC)),
+                Named.of(
+                        "typed by version",
+                        space -> table(space).delete("a", space.getEntry(KEY).version(), SYNC)),
                 Named.of("typed expiry", space -> table(space).setExpiry("a", Instant.EPOCH, SYNC)),
                 Named.of("typed range", space -> table(space).deleteRange(null, "b", SYNC)),
                 Named.of("typed prefix", space -> table(space).deletePrefix("a", SYNC)),

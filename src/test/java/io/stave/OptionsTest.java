@@ -196,8 +196,9 @@ class OptionsTest {
     @Test
     void nonPositiveTimeToLiveIsRejected() {
         for (Duration none : List.of(Duration.ZERO, Duration.ofNanos(-1), Duration.ofDays(-1))) {
-            String message = assertThrows(IllegalArgumentException.class, () -> WriteOptions.defaults()
-                            .timeToLive(none))
+            String message = assertThrows(
+                            IllegalArgumentException.class,
+                            () -> WriteOptions.defaults().timeToLive(none))
                     .getMessage();
             assertEquals("time to live must be positive: " + none, message);
         }

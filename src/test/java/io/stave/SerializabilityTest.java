@@ -146,8 +146,9 @@ class SerializabilityTest {
     }
 
     static Stream<Arguments> histories() {
-        return LongStream.rangeClosed(1, TestDepth.of(2, 20, 500)).boxed().flatMap(seed -> Stream.of(Fault.values())
-                .map(fault -> Arguments.of(fault, seed)));
+        return LongStream.rangeClosed(1, TestDepth.of(2, 20, 500))
+                .boxed()
+                .flatMap(seed -> Stream.of(Fault.values()).map(fault -> Arguments.of(fault, seed)));
     }
 
     @ParameterizedTest

@@ -450,8 +450,9 @@ class TransactionHandleTest {
     void handleThatHasExceededTheSizeLimitCannotCommit() {
         byte[] value = new byte[Stave.MAX_VALUE_LENGTH];
         try (TransactionHandle tx = store.begin()) {
-            assertThrows(IllegalArgumentException.class, () -> IntStream.range(0, 4)
-                    .forEach(key -> tx.put(Codec.INTEGER.encode(key), value)));
+            assertThrows(
+                    IllegalArgumentException.class,
+                    () -> IntStream.range(0, 4).forEach(key -> tx.put(Codec.INTEGER.encode(key), value)));
             assertThrows(IllegalArgumentException.class, tx::commit);
         }
         assertEquals(3, store.stats().keys());

@@ -77,8 +77,9 @@ class TransactionTableTest {
         store.runInTransaction(tx -> {
             tx.on(space).put(new byte[0], new byte[] {1});
             tx.on(space).increment(new byte[] {2}, 7, SECOND);
-            assertThrows(UnsupportedOperationException.class, () -> tx.on(space.typed(Codec.STRING, Codec.STRING))
-                    .increment("x", 1));
+            assertThrows(
+                    UnsupportedOperationException.class,
+                    () -> tx.on(space.typed(Codec.STRING, Codec.STRING)).increment("x", 1));
         });
         assertArrayEquals(new byte[] {1}, space.get(new byte[0]));
         assertEquals(7, space.increment(new byte[] {2}, 0));

@@ -70,8 +70,9 @@ class TypedStaveTest {
                 stock.setExpiry("tea/green", null), stock.getEntry("tea/green").version());
         assertNull(stock.getEntry("tea/green").expiry());
         assertEquals(Stave.NO_VERSION, stock.setExpiry("absent", EXPIRY));
-        assertThrows(UnsupportedOperationException.class, () -> space.typed(Codec.STRING, Codec.DOUBLE)
-                .increment("price", 1));
+        assertThrows(
+                UnsupportedOperationException.class,
+                () -> space.typed(Codec.STRING, Codec.DOUBLE).increment("price", 1));
 
         stock.put("jam", 1L);
         assertEquals(2, stock.size());

@@ -103,9 +103,11 @@ final class FeedWorkloads implements AutoCloseable {
             List<Watcher> watchers = watch(client, prefix, KEYS, count, true);
             AtomicLongArray versions = new AtomicLongArray(KEYS);
             long began = System.nanoTime();
-            int puts = write(WRITERS, put -> System.nanoTime() - began < seconds * 1e9, put -> feed.put(
-                            writer, Watcher.key(prefix, put % KEYS))
-                    .map(version -> versions.accumulateAndGet(put % KEYS, version, Math::max)));
+            int puts = write(
+                    WRITERS,
+                    put -> System.nanoTime() - began < seconds * 1e9,
+                    put -> feed.put(writer, Watcher.key(prefix, put % KEYS))
+                            .map(version -> versions.accumulateAndGet(put % KEYS, version, Math::max)));
             long[] written = toArray(versions);
             long nanos = 0;
             long events = 0;

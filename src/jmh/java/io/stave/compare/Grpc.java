@@ -42,12 +42,16 @@ final class Grpc implements AutoCloseable {
 
     /** Calls a unary method. */
     Future<ByteString> call(int port, String method, ByteString message) {
-        return send(port, method, message, response -> response.body().map(body -> {
-            if (body.length() == 0) {
-                throw ended(method, response);
-            }
-            return UnsafeByteOperations.unsafeWrap(body.getBytes(HEAD_BYTES, body.length()));
-        }));
+        return send(
+                port,
+                method,
+                message,
+                response -> response.body().map(body -> {
+                    if (body.length() == 0) {
+                        throw ended(method, response);
+                    }
+                    return UnsafeByteOperations.unsafeWrap(body.getBytes(HEAD_BYTES, body.length()));
+                }));
     }
 
     /** Calls a method with an endless response stream. The future fails if the stream ends or {@code each} throws. */

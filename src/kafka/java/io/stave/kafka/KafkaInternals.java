@@ -104,10 +104,11 @@ final class KafkaInternals {
 
     /** Whether the caller of this method, beyond all wrappers, is the DSL. */
     static boolean isCalledByDsl(String method) {
-        return StackWalker.getInstance().walk(frames -> frames.skip(1)
-                .dropWhile(frame -> frame.getMethodName().equals(method))
-                .limit(1)
-                .anyMatch(frame -> frame.getClassName().startsWith(SessionWindow.class.getPackageName())));
+        return StackWalker.getInstance()
+                .walk(frames -> frames.skip(1)
+                        .dropWhile(frame -> frame.getMethodName().equals(method))
+                        .limit(1)
+                        .anyMatch(frame -> frame.getClassName().startsWith(SessionWindow.class.getPackageName())));
     }
 
     /** Whether the caller is a task that closes with all of its input committed. Kafka does not tell its stores. */

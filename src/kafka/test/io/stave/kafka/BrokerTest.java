@@ -106,8 +106,9 @@ class BrokerTest {
             // The end of a changelog is a transaction marker.
             return lags.size() == PARTITIONS && lags.values().stream().allMatch(lag -> lag.offsetLag() <= 1);
         });
-        await("standby tasks have deleted RocksDB's copies", () -> rocksDb.stream()
-                .allMatch(Files::notExists));
+        await(
+                "standby tasks have deleted RocksDB's copies",
+                () -> rocksDb.stream().allMatch(Files::notExists));
         stop(first);
         process(second);
         assertQueriesSeeAllInput(second);

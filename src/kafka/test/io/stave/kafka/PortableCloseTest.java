@@ -57,8 +57,10 @@ class PortableCloseTest {
 
     private TestDriver afterOneRecord(boolean transactional, String writtenInClose) {
         assumeFalse(transactional && !KafkaRelease.HAS_TRANSACTIONS);
-        TestDriver run =
-                new TestDriver(directory, transactional ? TRANSACTIONAL : EXACTLY_ONCE, builder -> builder
+        TestDriver run = new TestDriver(
+                directory,
+                transactional ? TRANSACTIONAL : EXACTLY_ONCE,
+                builder -> builder
                         .addStateStore(store("logged"))
                         .addStateStore(store("unlogged").withLoggingDisabled())
                         .<String, String>stream(TestDriver.INPUT.topic())

@@ -38,15 +38,18 @@ class PortableSessionsTest {
     private TestDriver run;
 
     private void start(long retention, Map<String, Object> settings, EmitStrategy strategy) {
-        run = new TestDriver(directory, settings, builder -> builder.<String, String>stream(TestDriver.INPUT.topic())
-                .groupByKey()
-                .windowedBy(SessionWindows.ofInactivityGapWithNoGrace(Duration.ofMillis(GAP)))
-                .emitStrategy(strategy)
-                .count(Materialized.<String, Long>as(
-                                StaveStores.persistentSessionStore("table", Duration.ofMillis(retention)))
-                        .withCachingDisabled())
-                .toStream()
-                .foreach((session, count) -> emitted.add(session.key() + "=" + count)));
+        run = new TestDriver(
+                directory,
+                settings,
+                builder -> builder.<String, String>stream(TestDriver.INPUT.topic())
+                        .groupByKey()
+                        .windowedBy(SessionWindows.ofInactivityGapWithNoGrace(Duration.ofMillis(GAP)))
+                        .emitStrategy(strategy)
+                        .count(Materialized.<String, Long>as(
+                                        StaveStores.persistentSessionStore("table", Duration.ofMillis(retention)))
+                                .withCachingDisabled())
+                        .toStream()
+                        .foreach((session, count) -> emitted.add(session.key() + "=" + count)));
     }
 
     @AfterEach

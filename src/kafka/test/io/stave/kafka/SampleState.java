@@ -114,12 +114,11 @@ record SampleState(Kind kind, DslStoreFormat format) {
     @SuppressWarnings("unchecked")
     List<String> entries(StateStore store) {
         List<String> entries = new ArrayList<>();
-        try (KeyValueIterator<?, byte[]> iterator =
-                switch (kind) {
-                    case KEY_VALUE -> ((KeyValueStore<Bytes, byte[]>) store).all();
-                    case WINDOW, WINDOW_DUPLICATES -> ((WindowStore<Bytes, byte[]>) store).all();
-                    case SESSION -> ((SessionStore<Bytes, byte[]>) store).fetch(null, null);
-                }) {
+        try (KeyValueIterator<?, byte[]> iterator = switch (kind) {
+            case KEY_VALUE -> ((KeyValueStore<Bytes, byte[]>) store).all();
+            case WINDOW, WINDOW_DUPLICATES -> ((WindowStore<Bytes, byte[]>) store).all();
+            case SESSION -> ((SessionStore<Bytes, byte[]>) store).fetch(null, null);
+        }) {
             iterator.forEachRemaining(entry -> entries.add(text(entry.key) + "=" + new String(entry.value, UTF_8)));
         }
         return entries;

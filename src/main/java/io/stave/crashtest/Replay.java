@@ -1,5 +1,6 @@
 package io.stave.crashtest;
 
+import com.google.errorprone.annotations.FormatMethod;
 import io.stave.Stave;
 import io.stave.crashtest.RebuiltStores.Failure;
 import io.stave.crashtest.runner.Fault;
@@ -197,6 +198,7 @@ final class Replay {
         return text;
     }
 
+    @FormatMethod
     private static String format(String format, Object... arguments) {
         return String.format(Locale.ROOT, format, arguments);
     }

@@ -155,9 +155,10 @@ final class WorkloadRunner extends Runner {
     /** A checkpoint may end before its fault, for example because the store is closed. */
     private boolean wasReached(CallSite site) throws IOException {
         return site.call() == CallSite.Call.CHECKPOINT
-                && events(Event.CHECKPOINTING).stream().anyMatch(frames -> new CallSite(site.call(), frames)
-                        .fromAnyCaller()
-                        .equals(site));
+                && events(Event.CHECKPOINTING).stream()
+                        .anyMatch(frames -> new CallSite(site.call(), frames)
+                                .fromAnyCaller()
+                                .equals(site));
     }
 
     private String blame(boolean injected) throws IOException {

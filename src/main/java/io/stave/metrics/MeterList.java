@@ -152,12 +152,21 @@ final class MeterList {
                 .tags(tags);
         register(Meter.Type.TIMER, name, tags, timer::register);
         String each = description + ", since the store was opened; overestimates by at most 12.5%";
-        timeGauge(name + ".percentile", "Percentile of: " + each, tags.and("phi", "0.5"), stats -> nanos.apply(stats)
-                .median());
-        timeGauge(name + ".percentile", "Percentile of: " + each, tags.and("phi", "0.99"), stats -> nanos.apply(stats)
-                .p99());
-        timeGauge(name + ".max", "Maximum of: " + each, tags, stats -> nanos.apply(stats)
-                .max());
+        timeGauge(
+                name + ".percentile",
+                "Percentile of: " + each,
+                tags.and("phi", "0.5"),
+                stats -> nanos.apply(stats).median());
+        timeGauge(
+                name + ".percentile",
+                "Percentile of: " + each,
+                tags.and("phi", "0.99"),
+                stats -> nanos.apply(stats).p99());
+        timeGauge(
+                name + ".max",
+                "Maximum of: " + each,
+                tags,
+                stats -> nanos.apply(stats).max());
     }
 
     /** Registers percentile and maximum gauges for a distribution that is not a duration. */
@@ -165,8 +174,11 @@ final class MeterList {
         String each = description + ", since the store was opened; overestimates by at most 12.5%";
         percentile(name, unit, each, "0.5", stats -> of.apply(stats).median());
         percentile(name, unit, each, "0.99", stats -> of.apply(stats).p99());
-        gauge(name + ".max", unit, "Maximum of: " + each, stats -> of.apply(stats)
-                .max());
+        gauge(
+                name + ".max",
+                unit,
+                "Maximum of: " + each,
+                stats -> of.apply(stats).max());
     }
 
     private void percentile(String name, String unit, String each, String phi, ToDoubleFunction<Stats> value) {

@@ -162,27 +162,38 @@ public final class StaveMetrics implements MeterBinder, AutoCloseable {
 
     /** The meters of the components that are not numbers. */
     private static void listsAndDistributions(MeterList list) {
-        list.gauge("stave.segments", "segments", "Live segments", stats -> stats.segments()
-                .size());
+        list.gauge(
+                "stave.segments",
+                "segments",
+                "Live segments",
+                stats -> stats.segments().size());
         list.counter(
                 "stave.group.records",
                 "records",
                 "Records committed in groups",
                 stats -> MeterList.sum(stats.commits().groupRecords()));
-        list.percentiles("stave.group", "records", "records per group", stats -> stats.commits()
-                .groupRecords());
-        list.timer("stave.force", "Latency of segment fsyncs", stats -> stats.commits()
-                .forceNanos());
+        list.percentiles(
+                "stave.group",
+                "records",
+                "records per group",
+                stats -> stats.commits().groupRecords());
+        list.timer(
+                "stave.force",
+                "Latency of segment fsyncs",
+                stats -> stats.commits().forceNanos());
     }
 
     private static void state(MeterList list) {
         list.rawGauge("stave.live", "", "Whether the store is open, 0 or 1", taken -> isOpen(taken) ? 1 : 0);
-        list.timeGauge("stave.recovery.duration", "How long the open took", stats -> stats.recovery()
-                .duration()
-                .toNanos());
-        list.gauge("stave.recovery.cuts", "segments", "Torn tails truncated during recovery", stats -> stats.recovery()
-                .cuts()
-                .size());
+        list.timeGauge(
+                "stave.recovery.duration",
+                "How long the open took",
+                stats -> stats.recovery().duration().toNanos());
+        list.gauge(
+                "stave.recovery.cuts",
+                "segments",
+                "Torn tails truncated during recovery",
+                stats -> stats.recovery().cuts().size());
     }
 
     /** For several stores, whether all of them are open. */

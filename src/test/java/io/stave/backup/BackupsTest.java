@@ -160,8 +160,9 @@ class BackupsTest {
         assertEquals(
                 Reason.FOREIGN,
                 assertThrows(BackupException.class, () -> Backups.open(other)).reason());
-        assertThrows(IllegalArgumentException.class, () -> Backups.open(store.resolve("inside"))
-                .create(store));
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> Backups.open(store.resolve("inside")).create(store));
         assertThrows(IllegalArgumentException.class, () -> backups.restore(other));
         assertThrows(IllegalArgumentException.class, () -> backups.restore(target.resolve("inside")));
     }

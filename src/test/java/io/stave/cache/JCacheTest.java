@@ -77,8 +77,10 @@ class JCacheTest {
             assertNull(small.get(6));
             assertEquals(Set.of(7, 8, 9), small.getAll(Set.of(0, 5, 7, 8, 9)).keySet());
             assertEquals(5, large.getAll(Set.of(0, 5, 7, 8, 9)).size());
-            assertThrows(CacheException.class, () -> provider.getCacheManager(first.getURI(), new ClassLoader() {})
-                    .createCache("small", new MutableConfiguration<>()));
+            assertThrows(
+                    CacheException.class,
+                    () -> provider.getCacheManager(first.getURI(), new ClassLoader() {})
+                            .createCache("small", new MutableConfiguration<>()));
             first.close();
 
             CacheManager second = open(provider);

@@ -73,8 +73,9 @@ class ArgumentDecoderTest {
     @Test
     void invalidUtf8IsRejected() {
         for (Charset charset : List.of(StandardCharsets.US_ASCII, StandardCharsets.UTF_8)) {
-            CommandException refusal = assertThrows(CommandException.class, () -> arguments(charset)
-                    .decode(words("java", LATIN), new String(LATIN, charset)));
+            CommandException refusal = assertThrows(
+                    CommandException.class,
+                    () -> arguments(charset).decode(words("java", LATIN), new String(LATIN, charset)));
             assertTrue(String.valueOf(refusal.getMessage()).contains("LC_ALL=C"), refusal.getMessage());
         }
     }

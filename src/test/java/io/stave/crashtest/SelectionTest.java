@@ -34,7 +34,8 @@ class SelectionTest {
         assertEquals(
                 states.subList(2, 3),
                 Selection.of("replay power cut at done 2", true).select(states));
-        assertThrows(IllegalArgumentException.class, () -> Selection.of("replay after write 2", true)
-                .select(states));
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> Selection.of("replay after write 2", true).select(states));
     }
 }

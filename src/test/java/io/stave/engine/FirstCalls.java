@@ -166,10 +166,12 @@ final class FirstCalls {
         add("spaces", () -> view.spaces());
         add("space", () -> view.space("s").get(PLAIN));
         add("typed", () -> view.space("t").typed(Codec.STRING, Codec.LONG).get("key"));
-        add("typed range", () -> view.space("t")
-                .typed(Codec.STRING, Codec.LONG)
-                .range(null, null)
-                .first());
+        add(
+                "typed range",
+                () -> view.space("t")
+                        .typed(Codec.STRING, Codec.LONG)
+                        .range(null, null)
+                        .first());
     }
 
     private void reader(StaveReader reader) {
@@ -261,8 +263,10 @@ final class FirstCalls {
                 () -> store.checkpoint(
                         directory.resolve("copied"),
                         CheckpointOptions.defaults().link(false)));
-        add("checkpointAsync", () -> store.checkpointAsync(directory.resolve("async"), CheckpointOptions.defaults())
-                .join());
+        add(
+                "checkpointAsync",
+                () -> store.checkpointAsync(directory.resolve("async"), CheckpointOptions.defaults())
+                        .join());
         run();
         add("restore", () -> Stave.restore(directory.resolve("linked"), directory.resolve("restored")));
         Options defaults = Options.defaults();

@@ -131,13 +131,12 @@ final class Backups {
         ProcessDirectory access = run.host.access(target);
         Stave store = run.host.store();
         List<String> before = Disks.list(run.host.copy(), "");
-        CompletableFuture<CheckpointReport> report =
-                switch (call) {
-                    case BLOCKING -> completedFuture(StoreInternals.checkpoint(store, access, options));
-                    case ASYNCHRONOUS -> StoreInternals.checkpointAsync(store, access, options);
-                    case FOR_UPLOAD, FOR_REPLICA ->
-                        completedFuture(StoreInternals.serverCheckpoint(store, access, call == Call.FOR_UPLOAD));
-                };
+        CompletableFuture<CheckpointReport> report = switch (call) {
+            case BLOCKING -> completedFuture(StoreInternals.checkpoint(store, access, options));
+            case ASYNCHRONOUS -> StoreInternals.checkpointAsync(store, access, options);
+            case FOR_UPLOAD, FOR_REPLICA ->
+                completedFuture(StoreInternals.serverCheckpoint(store, access, call == Call.FOR_UPLOAD));
+        };
         boolean link = options.link() || call == Call.FOR_UPLOAD || call == Call.FOR_REPLICA;
         if (call == Call.BLOCKING && run.host.faults.hindrance() == null) {
             run.reports.hasCaches(target, before, link && !updates);

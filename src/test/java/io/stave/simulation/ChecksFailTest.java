@@ -106,116 +106,105 @@ class ChecksFailTest {
 
     /** A switch expression, so that a new check does not compile without a case. */
     private void sabotage(Check check) {
-        Runnable sabotage =
-                switch (check) {
-                    case READ -> () -> withWrongValues(Operation.READ_ALL);
-                    case CONCURRENT_READ -> this::readNextToAWrite;
-                    case SERIAL_ORDER -> () -> withWrongValues(Operation.UPDATE);
-                    case EXPIRY -> this::ignoreTimeToLive;
-                    case SNAPSHOT -> () -> withWrongValues(Operation.SNAPSHOT, Operation.READ_SNAPSHOT);
-                    case CURSOR -> () -> withWrongValues(Operation.CURSOR);
-                    case HANDLE -> () -> withWrongValues(Operation.HANDLE);
-                    case UPLOAD -> this::forgetChunks;
-                    case COUNT -> this::countOtherKeys;
-                    case INTERRUPT -> this::clearInterrupts;
-                    case READER -> () -> withWrongValues(Operation.READER);
-                    case REFRESH -> this::deleteBlobBeforeItsReplacementIsVisible;
-                    case FOLLOWER -> () -> withWrongValues(Operation.FOLLOW);
-                    case CHANGES_KEPT -> this::loseChanges;
-                    case FEED_OF_PUTS -> () -> withWrongValues(Operation.READ_PUTS);
-                    case CATCH_UP -> this::acknowledgeWithoutWriting;
-                    case SURVIVORS -> this::crashWithWrongValues;
-                    case NO_EXCEPTION -> this::throwAnotherErrorThanTheInjectedOne;
-                    case LOG ->
-                        () -> System.getLogger("io.stave")
-                                .log(System.Logger.Level.DEBUG, "bug", new NullPointerException());
-                    case LEAKS -> this::leakAFile;
-                    case FOOTPRINT ->
-                        () -> withLie("openWriter", ChecksFailTest::leakAWriter, Operation.FOOTPRINT_DRILL);
-                    case BACKUP -> () -> withWrongValues(Operation.CHECKPOINT, Operation.IDLE);
-                    case BACKUP_IDENTITY -> this::changeASealedSegment;
-                    case INTERRUPTED_BACKUP -> this::interruptAnUpdateWithWrongValues;
-                    case PRESERVED_BACKUP -> this::loseAValueWithoutARepair;
-                    case REPAIR -> this::repairWithWrongValues;
-                    case EXACT_REPAIR -> () -> withLie("getEntry", (store, in, truth) -> null, Operation.REPAIR_DRILL);
-                    case EXACT_RECOVERY ->
-                        () -> withLie("getEntry", (store, in, truth) -> null, Operation.RECOVERY_DRILL);
-                    case CHECKPOINT_UPDATE ->
-                        () -> withLie("delete", (store, in, truth) -> 1L, Operation.CHECKPOINT_DRILL);
-                    case MERGE_POLICY -> () -> withStatsOfTheMainStore("stats", Operation.POLICY_DRILL);
-                    case SWEEP -> () -> withStatsOfTheMainStore("peekStats", Operation.EXPIRY_DRILL);
-                    case PENDING_WRITES -> () -> withStatsOfTheMainStore("peekStats", Operation.WRITE_DRILL);
-                    case BLOB_FILES -> () -> withStatsOfTheMainStore("stats", Operation.BLOB_DRILL);
-                    case STOPPED_STORE -> () -> withLie("sync", (store, in, truth) -> null, Operation.STOP_DRILL);
-                    case DROP_COST -> () -> withStatsOfTheMainStore("stats", Operation.DROP_DRILL);
-                    case CONFLICT ->
-                        () -> withLie("runInTransaction", (store, in, truth) -> null, Operation.CONFLICT_DRILL);
-                    case RETENTION -> () -> withStatsOfTheMainStore("stats", Operation.RETENTION_DRILL);
-                    case ADMISSION -> () -> withStatsOfTheMainStore("stats", Operation.ADMISSION_DRILL);
-                    case RELIEF -> () -> withStatsOfTheMainStore("stats", Operation.RELIEF_DRILL);
-                    case GROWTH -> () -> withStatsOfTheMainStore("stats", Operation.GROWTH_DRILL);
-                    case BACKLOG -> () -> withLie("put", ChecksFailTest::writeASegmentFirst, Operation.BACKLOG_DRILL);
-                    case GROUPS -> () -> withStatsOfTheMainStore("stats", Operation.GROUP_DRILL);
-                    case REOPEN ->
-                        () -> withLie(
-                                "recoveryReport",
-                                (store, in, truth) -> run.host.store().recoveryReport(),
-                                Operation.REOPEN_DRILL);
-                    case LOG_SEGMENTS -> () -> withStatsOfTheMainStore("stats", Operation.LOG_DRILL);
-                    case ERRORS ->
-                        () -> withLie(
-                                "apply",
-                                (store, in, truth) -> store.apply(new Batch().put(new byte[1], new byte[1])),
-                                Operation.ERROR_DRILL);
-                    case LAST_COPY -> this::loseTheBackupsFiles;
-                    case STRAY_FILE -> this::hideAStrayFile;
-                    case FOREIGN_FILE ->
-                        () -> withLie("get", (store, in, truth) -> new byte[1], Operation.FOREIGN_FILES);
-                    case SCRUB -> this::stopTheScrub;
-                    case DAMAGE_REPORTED -> () -> withHealth(true, Operation.LASTING_DAMAGE);
-                    case DEAD_DAMAGE ->
-                        () -> withLie("merge", (store, in, truth) -> store.merge(List.of()), Operation.LASTING_DAMAGE);
-                    case MERGE_GARBAGE ->
-                        () -> withLie(
-                                "merge", (store, in, truth) -> store.merge(List.of()), Operation.LOAD, Operation.MERGE);
-                    case MERGE_FORECAST -> this::forecastTooMuch;
-                    case FULL_DISK -> this::refuseMerges;
-                    case DISK_LIMIT -> this::growAFileUnnoticed;
-                    case INDEPENDENT_WRITES ->
-                        () -> withLie("put", (store, in, truth) -> refuse(), Operation.OVERSIZED_BATCH);
-                    case IDLE_STORE -> () -> withHealth(false, Operation.SETTLE);
-                    case IDLE_FILES -> this::leaveATemporaryFile;
-                    case READ_ONLY_REPORTS -> () -> withMissingKey(Operation.READ_ONLY_REPORTS);
-                    case COMMAND_VERIFY -> this::damageABlob;
-                    case COMMAND_REPORTS -> () -> withMissingKey(Operation.COMMANDS);
-                    case COMMANDS -> () -> withWrongValues(Operation.OPERATOR);
-                    case BURST -> () -> withLie("put", (store, in, truth) -> 1L, Operation.BURST);
-                    case FORMAT -> this::dropUnnoticed;
-                    case ASYNC_REFUSAL -> this::neverThrowARefusal;
-                    case IMAGE_REPORT -> () -> run.reports.image(run.host.copy(), Set.of("00.table"));
-                    case REFUSAL -> this::acceptAnyChunk;
-                    case INTERVAL -> this::ignoreIntervals;
-                    case DAMAGED_BACKUP -> this::damageABackupUnnoticed;
-                    case GENERATION -> this::loseAnEarlierBackup;
-                    case MENDED -> this::emptyTheRepository;
-                    case DAMAGED_OPEN -> this::openWithWrongValues;
-                    case REPAIR_REPORT -> this::damageARunningStoreUnnoticed;
-                    case REPAIR_WARNINGS -> this::loseASegmentUnnoticed;
-                    case ENCODING -> this::ignoreTheCompression;
-                    case OUTAGE -> () -> withHealth(false, Operation.OUTAGE);
-                    case COUNTERS -> this::freezeCounters;
-                    case SEGMENT_STATS -> this::reportOldSegments;
-                    case MERGE_REPORT -> this::reportAnotherMerge;
-                    case CHECKPOINT_REPORT -> this::reportAnotherCheckpoint;
-                    case RECOVERY_REPORT -> this::repeatTheFirstRecoveryReport;
-                    case IDLE_COST -> this::syncWhileIdle;
-                    case SIZE_COST -> this::countAgainAfterEachWrite;
-                    case CLOSE_COST -> this::scanAtClose;
-                    case SCAN_COST ->
-                        () -> withLie("range", this::readAllFirst, Operation.REOPEN, Operation.KEEP_SCANNING);
-                    case BLOB_COST ->
-                        () -> withLie("compareAndSet", ChecksFailTest::writeBlobFirst, Operation.KNOWN_CONFLICT);
-                };
+        Runnable sabotage = switch (check) {
+            case READ -> () -> withWrongValues(Operation.READ_ALL);
+            case CONCURRENT_READ -> this::readNextToAWrite;
+            case SERIAL_ORDER -> () -> withWrongValues(Operation.UPDATE);
+            case EXPIRY -> this::ignoreTimeToLive;
+            case SNAPSHOT -> () -> withWrongValues(Operation.SNAPSHOT, Operation.READ_SNAPSHOT);
+            case CURSOR -> () -> withWrongValues(Operation.CURSOR);
+            case HANDLE -> () -> withWrongValues(Operation.HANDLE);
+            case UPLOAD -> this::forgetChunks;
+            case COUNT -> this::countOtherKeys;
+            case INTERRUPT -> this::clearInterrupts;
+            case READER -> () -> withWrongValues(Operation.READER);
+            case REFRESH -> this::deleteBlobBeforeItsReplacementIsVisible;
+            case FOLLOWER -> () -> withWrongValues(Operation.FOLLOW);
+            case CHANGES_KEPT -> this::loseChanges;
+            case FEED_OF_PUTS -> () -> withWrongValues(Operation.READ_PUTS);
+            case CATCH_UP -> this::acknowledgeWithoutWriting;
+            case SURVIVORS -> this::crashWithWrongValues;
+            case NO_EXCEPTION -> this::throwAnotherErrorThanTheInjectedOne;
+            case LOG ->
+                () -> System.getLogger("io.stave").log(System.Logger.Level.DEBUG, "bug", new NullPointerException());
+            case LEAKS -> this::leakAFile;
+            case FOOTPRINT -> () -> withLie("openWriter", ChecksFailTest::leakAWriter, Operation.FOOTPRINT_DRILL);
+            case BACKUP -> () -> withWrongValues(Operation.CHECKPOINT, Operation.IDLE);
+            case BACKUP_IDENTITY -> this::changeASealedSegment;
+            case INTERRUPTED_BACKUP -> this::interruptAnUpdateWithWrongValues;
+            case PRESERVED_BACKUP -> this::loseAValueWithoutARepair;
+            case REPAIR -> this::repairWithWrongValues;
+            case EXACT_REPAIR -> () -> withLie("getEntry", (store, in, truth) -> null, Operation.REPAIR_DRILL);
+            case EXACT_RECOVERY -> () -> withLie("getEntry", (store, in, truth) -> null, Operation.RECOVERY_DRILL);
+            case CHECKPOINT_UPDATE -> () -> withLie("delete", (store, in, truth) -> 1L, Operation.CHECKPOINT_DRILL);
+            case MERGE_POLICY -> () -> withStatsOfTheMainStore("stats", Operation.POLICY_DRILL);
+            case SWEEP -> () -> withStatsOfTheMainStore("peekStats", Operation.EXPIRY_DRILL);
+            case PENDING_WRITES -> () -> withStatsOfTheMainStore("peekStats", Operation.WRITE_DRILL);
+            case BLOB_FILES -> () -> withStatsOfTheMainStore("stats", Operation.BLOB_DRILL);
+            case STOPPED_STORE -> () -> withLie("sync", (store, in, truth) -> null, Operation.STOP_DRILL);
+            case DROP_COST -> () -> withStatsOfTheMainStore("stats", Operation.DROP_DRILL);
+            case CONFLICT -> () -> withLie("runInTransaction", (store, in, truth) -> null, Operation.CONFLICT_DRILL);
+            case RETENTION -> () -> withStatsOfTheMainStore("stats", Operation.RETENTION_DRILL);
+            case ADMISSION -> () -> withStatsOfTheMainStore("stats", Operation.ADMISSION_DRILL);
+            case RELIEF -> () -> withStatsOfTheMainStore("stats", Operation.RELIEF_DRILL);
+            case GROWTH -> () -> withStatsOfTheMainStore("stats", Operation.GROWTH_DRILL);
+            case BACKLOG -> () -> withLie("put", ChecksFailTest::writeASegmentFirst, Operation.BACKLOG_DRILL);
+            case GROUPS -> () -> withStatsOfTheMainStore("stats", Operation.GROUP_DRILL);
+            case REOPEN ->
+                () -> withLie(
+                        "recoveryReport",
+                        (store, in, truth) -> run.host.store().recoveryReport(),
+                        Operation.REOPEN_DRILL);
+            case LOG_SEGMENTS -> () -> withStatsOfTheMainStore("stats", Operation.LOG_DRILL);
+            case ERRORS ->
+                () -> withLie(
+                        "apply",
+                        (store, in, truth) -> store.apply(new Batch().put(new byte[1], new byte[1])),
+                        Operation.ERROR_DRILL);
+            case LAST_COPY -> this::loseTheBackupsFiles;
+            case STRAY_FILE -> this::hideAStrayFile;
+            case FOREIGN_FILE -> () -> withLie("get", (store, in, truth) -> new byte[1], Operation.FOREIGN_FILES);
+            case SCRUB -> this::stopTheScrub;
+            case DAMAGE_REPORTED -> () -> withHealth(true, Operation.LASTING_DAMAGE);
+            case DEAD_DAMAGE ->
+                () -> withLie("merge", (store, in, truth) -> store.merge(List.of()), Operation.LASTING_DAMAGE);
+            case MERGE_GARBAGE ->
+                () -> withLie("merge", (store, in, truth) -> store.merge(List.of()), Operation.LOAD, Operation.MERGE);
+            case MERGE_FORECAST -> this::forecastTooMuch;
+            case FULL_DISK -> this::refuseMerges;
+            case DISK_LIMIT -> this::growAFileUnnoticed;
+            case INDEPENDENT_WRITES -> () -> withLie("put", (store, in, truth) -> refuse(), Operation.OVERSIZED_BATCH);
+            case IDLE_STORE -> () -> withHealth(false, Operation.SETTLE);
+            case IDLE_FILES -> this::leaveATemporaryFile;
+            case READ_ONLY_REPORTS -> () -> withMissingKey(Operation.READ_ONLY_REPORTS);
+            case COMMAND_VERIFY -> this::damageABlob;
+            case COMMAND_REPORTS -> () -> withMissingKey(Operation.COMMANDS);
+            case COMMANDS -> () -> withWrongValues(Operation.OPERATOR);
+            case BURST -> () -> withLie("put", (store, in, truth) -> 1L, Operation.BURST);
+            case FORMAT -> this::dropUnnoticed;
+            case ASYNC_REFUSAL -> this::neverThrowARefusal;
+            case IMAGE_REPORT -> () -> run.reports.image(run.host.copy(), Set.of("00.table"));
+            case REFUSAL -> this::acceptAnyChunk;
+            case INTERVAL -> this::ignoreIntervals;
+            case DAMAGED_BACKUP -> this::damageABackupUnnoticed;
+            case GENERATION -> this::loseAnEarlierBackup;
+            case MENDED -> this::emptyTheRepository;
+            case DAMAGED_OPEN -> this::openWithWrongValues;
+            case REPAIR_REPORT -> this::damageARunningStoreUnnoticed;
+            case REPAIR_WARNINGS -> this::loseASegmentUnnoticed;
+            case ENCODING -> this::ignoreTheCompression;
+            case OUTAGE -> () -> withHealth(false, Operation.OUTAGE);
+            case COUNTERS -> this::freezeCounters;
+            case SEGMENT_STATS -> this::reportOldSegments;
+            case MERGE_REPORT -> this::reportAnotherMerge;
+            case CHECKPOINT_REPORT -> this::reportAnotherCheckpoint;
+            case RECOVERY_REPORT -> this::repeatTheFirstRecoveryReport;
+            case IDLE_COST -> this::syncWhileIdle;
+            case SIZE_COST -> this::countAgainAfterEachWrite;
+            case CLOSE_COST -> this::scanAtClose;
+            case SCAN_COST -> () -> withLie("range", this::readAllFirst, Operation.REOPEN, Operation.KEEP_SCANNING);
+            case BLOB_COST -> () -> withLie("compareAndSet", ChecksFailTest::writeBlobFirst, Operation.KNOWN_CONFLICT);
+        };
         sabotage.run();
     }
 

@@ -88,26 +88,23 @@ final class ClockDrill {
         run.log("call " + call + (present ? " before" : " at") + " the expiry");
         afterWrite(new Batch().put(key, key, until(expiry)), () -> {
             now = present ? expiry - 1 : expiry;
-            boolean found =
-                    switch (call) {
-                        case 0 -> store.putIfAbsent(key, key) == 0;
-                        case 1 -> store.compareAndSet(key, version, key) != 0;
-                        case 2 -> store.delete(key) != 0;
-                        case 3 -> store.delete(key, version) != 0;
-                        case 4 ->
-                            store.delete(key, Stave.NO_VERSION) != 0
-                                    || store.apply(new Batch()
-                                                    .require(key, version)
-                                                    .delete(key))
-                                            .applied();
-                        case 5 -> store.transaction(transaction -> transaction.contains(key));
-                        case 6 -> store.setExpiry(key, Instant.ofEpochMilli(expiry + 5)) != 0 || store.contains(key);
-                        default -> {
-                            store.put(key, key, SYNC.keepExpiry(true));
-                            yield Instant.ofEpochMilli(expiry)
-                                    .equals(store.getEntry(key).expiry());
-                        }
-                    };
+            boolean found = switch (call) {
+                case 0 -> store.putIfAbsent(key, key) == 0;
+                case 1 -> store.compareAndSet(key, version, key) != 0;
+                case 2 -> store.delete(key) != 0;
+                case 3 -> store.delete(key, version) != 0;
+                case 4 ->
+                    store.delete(key, Stave.NO_VERSION) != 0
+                            || store.apply(new Batch().require(key, version).delete(key))
+                                    .applied();
+                case 5 -> store.transaction(transaction -> transaction.contains(key));
+                case 6 -> store.setExpiry(key, Instant.ofEpochMilli(expiry + 5)) != 0 || store.contains(key);
+                default -> {
+                    store.put(key, key, SYNC.keepExpiry(true));
+                    yield Instant.ofEpochMilli(expiry)
+                            .equals(store.getEntry(key).expiry());
+                }
+            };
             assertEquals(present, found, "the value is found");
         });
     }

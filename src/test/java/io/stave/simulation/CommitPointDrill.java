@@ -157,8 +157,10 @@ final class CommitPointDrill {
         Disks.copy(before, side.files, "MERGED");
         SimulatedDirectory files = side.copy();
         ProcessDirectory process = run.host.access(files);
-        for (SimulatedDirectory state : record(process, files, () -> Engine.open(process, side.options, side.settings)
-                .close())) {
+        for (SimulatedDirectory state : record(
+                process,
+                files,
+                () -> Engine.open(process, side.options, side.settings).close())) {
             assertOpens(state, side.versions);
             if (!Disks.list(state, ".seg").isEmpty()) {
                 assertRebuilds(state);

@@ -68,8 +68,11 @@ final class Followers {
             }
         }
         Window now = Window.of(run.history.current(), run.millis(), run.millis());
-        run.ledger.make(Check.FEED_OF_PUTS, () -> IntStream.range(0, run.keys.count())
-                .forEach(key -> assertTrue(keys.contains(key) || now.mayBeAbsent(key), "no put of key " + key)));
+        run.ledger.make(
+                Check.FEED_OF_PUTS,
+                () -> IntStream.range(0, run.keys.count())
+                        .forEach(
+                                key -> assertTrue(keys.contains(key) || now.mayBeAbsent(key), "no put of key " + key)));
     }
 
     /** The store is idle and has finished its drops, so each must reach its last write. */

@@ -296,9 +296,10 @@ final class InspectionDrill {
             for (String lost : List.of("MANIFEST", log)) {
                 assertEquals(
                         lost,
-                        assertThrows(CorruptionException.class, () -> RunningStore.of(
-                                                run.host.access(side.copyWithout(lost)))
-                                        .open())
+                        assertThrows(
+                                        CorruptionException.class,
+                                        () -> RunningStore.of(run.host.access(side.copyWithout(lost)))
+                                                .open())
                                 .file());
             }
             try (CheckpointView view = own.open();

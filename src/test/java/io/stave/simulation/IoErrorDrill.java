@@ -233,8 +233,9 @@ final class IoErrorDrill {
         repeat(() -> {
             SimulatedDirectory files = Disks.copy(before);
             ProcessDirectory process = run.host.access(files);
-            attempt(process, () -> Engine.open(process, side.options, side.settings)
-                    .close());
+            attempt(
+                    process,
+                    () -> Engine.open(process, side.options, side.settings).close());
             assertClosed(process);
             side.assertHolds(files, side.versions);
         });

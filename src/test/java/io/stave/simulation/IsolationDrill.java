@@ -258,8 +258,9 @@ final class IsolationDrill {
         byte[] from = new byte[500];
         byte[] to = new byte[1_001];
         int[] ranges = {0};
-        IllegalArgumentException refusal =
-                assertThrows(IllegalArgumentException.class, () -> side.store().runInTransaction(transaction -> {
+        IllegalArgumentException refusal = assertThrows(
+                IllegalArgumentException.class,
+                () -> side.store().runInTransaction(transaction -> {
                     for (; ranges[0] < 20_000; ranges[0]++) {
                         assertNotNull(transaction.range(from, to).first());
                     }

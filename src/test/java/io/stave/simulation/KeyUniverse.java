@@ -48,18 +48,14 @@ final class KeyUniverse {
 
     private static byte[] create(Shape shape, int i) {
         String number = Integer.toString(10_000 + i);
-        String text =
-                switch (shape) {
-                    case TEXT -> "key" + i;
-                    case SPACES -> "abc".charAt(i % 3) + "\0" + number;
-                    case COMPOSITE -> "c" + (10_000 + i / 4) + "\0" + i % 4;
-                    case LONG_PREFIX -> "p".repeat(300) + number;
-                    case BINARY ->
-                        Integer.toString(i + 2, 2)
-                                .substring(1)
-                                .replace('0', '\0')
-                                .replace('1', '\u00ff');
-                };
+        String text = switch (shape) {
+            case TEXT -> "key" + i;
+            case SPACES -> "abc".charAt(i % 3) + "\0" + number;
+            case COMPOSITE -> "c" + (10_000 + i / 4) + "\0" + i % 4;
+            case LONG_PREFIX -> "p".repeat(300) + number;
+            case BINARY ->
+                Integer.toString(i + 2, 2).substring(1).replace('0', '\0').replace('1', '\u00ff');
+        };
         return text.getBytes(StandardCharsets.ISO_8859_1);
     }
 

@@ -135,13 +135,15 @@ final class Misuse {
         run.log("write directly to the store in a transaction");
         run.host.heal();
         int[] attempts = {0};
-        refused(IllegalStateException.class, () -> run.store().runInTransaction(transaction -> {
-            assertTrue(++attempts[0] <= 2, "a function invalidates itself again and again");
-            byte[] unused = transaction.get(run.keys.key(key));
-            Effect.Put put = run.workload.put(key, new byte[] {1}, Value.NO_EXPIRY);
-            Writes.make(run, dice, writes -> writes.putOne(put));
-            transaction.delete(run.keys.key(key));
-        }));
+        refused(
+                IllegalStateException.class,
+                () -> run.store().runInTransaction(transaction -> {
+                    assertTrue(++attempts[0] <= 2, "a function invalidates itself again and again");
+                    byte[] unused = transaction.get(run.keys.key(key));
+                    Effect.Put put = run.workload.put(key, new byte[] {1}, Value.NO_EXPIRY);
+                    Writes.make(run, dice, writes -> writes.putOne(put));
+                    transaction.delete(run.keys.key(key));
+                }));
         assertEquals(2, attempts[0]);
     }
 }

@@ -85,8 +85,8 @@ final class QuotaDrill {
         run.idle(Duration.ofMillis(300));
         refuseAppends(lasts ? Integer.MAX_VALUE : 1);
         List<CompletableFuture<?>> writers = IntStream.range(1, 4)
-                .<CompletableFuture<?>>mapToObj(key -> run.scheduler.start(
-                        () -> assertEquals(lasts, SmallVolume.refusal(() -> side.put(key, new byte[1], SYNC)) != null)))
+                .<CompletableFuture<?>>mapToObj(key -> run.scheduler.start(() ->
+                        assertEquals(lasts, SmallVolume.refusal(() -> side.put(key, new byte[1], SYNC)) != null)))
                 .toList();
         Simulation.join(held);
         writers.forEach(Simulation::join);

@@ -364,9 +364,9 @@ final class RecoveryDrill {
     static CorruptionException refusal(Simulation run, SideStore side, SimulatedDirectory files) {
         Map<String, ByteBuffer> before = Disks.contents(files);
         ProcessDirectory process = run.host.access(files);
-        CorruptionException refusal =
-                assertThrows(CorruptionException.class, () -> Engine.open(process, side.options, side.settings)
-                        .close());
+        CorruptionException refusal = assertThrows(
+                CorruptionException.class,
+                () -> Engine.open(process, side.options, side.settings).close());
         assertEquals(before, Disks.contents(files));
         assertEquals(List.of(), process.held());
         return refusal;

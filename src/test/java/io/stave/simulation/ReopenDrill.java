@@ -50,8 +50,12 @@ final class ReopenDrill {
             side.settings = side.settings.withImageKeys(source < 2 ? 2 : side.settings.imageKeys());
             side.open();
             side.work(80);
-            IntStream.range(0, EXPIRING).forEach(i -> side.store()
-                    .put(expiring(i), new byte[50], WriteOptions.defaults().timeToLive(LIFETIME)));
+            IntStream.range(0, EXPIRING)
+                    .forEach(i -> side.store()
+                            .put(
+                                    expiring(i),
+                                    new byte[50],
+                                    WriteOptions.defaults().timeToLive(LIFETIME)));
             if (dice.oneIn(2)) {
                 side.store().merge();
             }

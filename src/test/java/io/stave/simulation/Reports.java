@@ -111,8 +111,9 @@ final class Reports {
                     found[0] ? 0 : 1,
                     growth(before, after, stats -> stats.operations().misses()),
                     "misses");
-            assertEquals(inTransaction ? 1 : 0, growth(before, after, stats -> stats.transactions()
-                    .commits()));
+            assertEquals(
+                    inTransaction ? 1 : 0,
+                    growth(before, after, stats -> stats.transactions().commits()));
         });
     }
 

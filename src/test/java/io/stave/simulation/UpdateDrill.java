@@ -384,8 +384,9 @@ final class UpdateDrill {
                 CorruptionException.class, () -> SimulatedRestore.run(run.host.access(target), corrupting(restored)));
         side.close();
         side.newest(1).damageIn(side.files);
-        assertThrows(CorruptionException.class, () -> new Repairer(run, side)
-                .repair(corrupting(side.files), side.files, target));
+        assertThrows(
+                CorruptionException.class,
+                () -> new Repairer(run, side).repair(corrupting(side.files), side.files, target));
     }
 
     private ProcessDirectory corrupting(SimulatedDirectory files) {

@@ -51,12 +51,11 @@ final class Views {
         Held held = dice.among(snapshots);
         String name = "snapshot " + held.snapshot.version();
         int key = run.anyKey(dice);
-        Observation seen =
-                switch (dice.below(4)) {
-                    case 0 -> run.reads.all(name, held.snapshot);
-                    case 1 -> run.reads.inDiskOrder(held.snapshot, key, dice);
-                    default -> run.reads.any(name, held.snapshot, key, dice);
-                };
+        Observation seen = switch (dice.below(4)) {
+            case 0 -> run.reads.all(name, held.snapshot);
+            case 1 -> run.reads.inDiskOrder(held.snapshot, key, dice);
+            default -> run.reads.any(name, held.snapshot, key, dice);
+        };
         run.log(seen.toString());
         run.compare(Check.SNAPSHOT, seen, held.window);
         run.reachIf(held.snapshot.pinnedBytes() > 0 && held.snapshot.undoBytes() > 0, Milestone.SNAPSHOT_PINS_FILES);

@@ -235,13 +235,11 @@ final class WriteDrill {
         Runnable call = () -> store.runInTransaction(transaction -> {
             int key = kind == 2 ? applied.get() : 0;
             byte[] bytes = side.keys.key(key);
-            Object unused =
-                    switch (read) {
-                        case 0 -> transaction.get(bytes);
-                        case 1 ->
-                            transaction.range(bytes, side.keys.key(key + 1)).count();
-                        default -> transaction.range(bytes, null).first();
-                    };
+            Object unused = switch (read) {
+                case 0 -> transaction.get(bytes);
+                case 1 -> transaction.range(bytes, side.keys.key(key + 1)).count();
+                default -> transaction.range(bytes, null).first();
+            };
             side.put(KEYS - 1, 20); // which it has not read
             if (kind > 0 || applied.get() == 0) {
                 if (inBatch) {

@@ -490,13 +490,12 @@ final class Writes {
         Effect.Put put = workload.put(dice);
         long expected = expectedVersion(put.first());
         int choice = dice.below(4);
-        Write write =
-                switch (choice) {
-                    case 0 -> write("putAsync", put);
-                    case 1 -> write("deleteAsync", new Effect.Delete(put.first()));
-                    case 2 -> write("compareAndSetAsync at v" + expected, put);
-                    default -> someEffects("applyAsync");
-                };
+        Write write = switch (choice) {
+            case 0 -> write("putAsync", put);
+            case 1 -> write("deleteAsync", new Effect.Delete(put.first()));
+            case 2 -> write("compareAndSetAsync at v" + expected, put);
+            default -> someEffects("applyAsync");
+        };
         WriteOptions options = options(write).overflow(Overflow.BLOCK);
         Map<Integer, Long> conditions = someConditions();
         round.begin(write);

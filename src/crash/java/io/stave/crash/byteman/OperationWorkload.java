@@ -173,8 +173,11 @@ public final class OperationWorkload {
             case DELETE -> write(TARGET, 3, -1, value -> store.delete(key));
             case COMPARE_AND_SET -> write(TARGET, 3, VALUE_LENGTH, value -> store.compareAndSet(key, version, value));
             case ASYNC ->
-                write(TARGET, 3, VALUE_LENGTH, value -> store.putAsync(key, value)
-                        .join());
+                write(
+                        TARGET,
+                        3,
+                        VALUE_LENGTH,
+                        value -> store.putAsync(key, value).join());
             case PENDING_READ ->
                 write(TARGET, 3, VALUE_LENGTH, value -> {
                     var unused = store.putAsync(key, value);

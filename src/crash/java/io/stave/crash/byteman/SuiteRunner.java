@@ -103,13 +103,11 @@ final class SuiteRunner extends Runner {
             return Jvm.start(OperationWorkload.class, agent, arguments);
         }
         // Delays are armed at once: some delay what happens only early on, such as the first resize of the keydir.
-        String arming =
-                switch (phase) {
-                    case CREATE, RECOVERY -> Arming.FROM_START;
-                    case WORKLOAD ->
-                        fault.is(Kind.DELAY) ? Arming.FROM_START : Arming.afterWrites(random.nextInt(20, 400));
-                    case CLOSE -> Arming.ON_CLOSE;
-                };
+        String arming = switch (phase) {
+            case CREATE, RECOVERY -> Arming.FROM_START;
+            case WORKLOAD -> fault.is(Kind.DELAY) ? Arming.FROM_START : Arming.afterWrites(random.nextInt(20, 400));
+            case CLOSE -> Arming.ON_CLOSE;
+        };
         List<String> options = new ArrayList<>(agent);
         options.add(arming);
         options.addAll(storeOptions());
@@ -171,13 +169,12 @@ final class SuiteRunner extends Runner {
         List<String> errors = Stream.of(Run.STOPPED, Run.ERROR)
                 .flatMap(tag -> child.lines(tag).stream())
                 .toList();
-        boolean errorsExpected =
-                switch (experiment.exception()) {
-                    case Experiment.ANY -> true;
-                    case Experiment.NOTHING -> errors.isEmpty();
-                    case STORE_FAILED -> child.printed(Run.STOPPED) && !child.printed(Run.ERROR);
-                    default -> !errors.isEmpty() && errors.stream().allMatch(e -> e.contains(experiment.exception()));
-                };
+        boolean errorsExpected = switch (experiment.exception()) {
+            case Experiment.ANY -> true;
+            case Experiment.NOTHING -> errors.isEmpty();
+            case STORE_FAILED -> child.printed(Run.STOPPED) && !child.printed(Run.ERROR);
+            default -> !errors.isEmpty() && errors.stream().allMatch(e -> e.contains(experiment.exception()));
+        };
         if (!errorsExpected) {
             problems.add("expected the store to throw " + experiment.exception() + ", got " + errors);
         }

@@ -86,17 +86,16 @@ final class Client implements Runnable {
         byte[] name = Values.key(key);
         byte[] value = value(key, call);
         journal.call(key, call, kind, expected);
-        long version =
-                switch (kind) {
-                    case PUT ->
-                        random.nextBoolean()
-                                ? store.put(name, value)
-                                : store.putAsync(name, value).join();
-                    case DELETE -> store.delete(name);
-                    case SET_IF -> store.compareAndSet(name, expected, value);
-                    case DELETE_IF -> store.delete(name, expected);
-                    case GET -> throw new AssertionError(kind);
-                };
+        long version = switch (kind) {
+            case PUT ->
+                random.nextBoolean()
+                        ? store.put(name, value)
+                        : store.putAsync(name, value).join();
+            case DELETE -> store.delete(name);
+            case SET_IF -> store.compareAndSet(name, expected, value);
+            case DELETE_IF -> store.delete(name, expected);
+            case GET -> throw new AssertionError(kind);
+        };
         recordResult(kind, key, call, version);
     }
 

@@ -38,16 +38,15 @@ public final class ApplicationChild {
             Path directory = Path.of(args[2]);
             int keys = Integer.parseInt(args[3]);
             double seconds = Double.parseDouble(args[4]);
-            Results results =
-                    switch (Job.valueOf(args[0])) {
-                        case ALL_WORKLOADS -> ApplicationWorkloads.run(opener, directory, keys, seconds);
-                        case PREPARE_FIRST_MINUTE -> FirstMinute.prepare(opener, directory, keys);
-                        case FIRST_MINUTE -> FirstMinute.run(opener, directory, keys, seconds);
-                        case CACHE -> YoungDataWorkloads.cache(engine, directory, keys);
-                        case LOG -> YoungDataWorkloads.log(engine, directory, keys);
-                        case COLD -> new ColdWorkloads(engine, directory, keys).run();
-                        case REPLICA -> ReplicaWorkloads.run(engine, directory, keys, seconds);
-                    };
+            Results results = switch (Job.valueOf(args[0])) {
+                case ALL_WORKLOADS -> ApplicationWorkloads.run(opener, directory, keys, seconds);
+                case PREPARE_FIRST_MINUTE -> FirstMinute.prepare(opener, directory, keys);
+                case FIRST_MINUTE -> FirstMinute.run(opener, directory, keys, seconds);
+                case CACHE -> YoungDataWorkloads.cache(engine, directory, keys);
+                case LOG -> YoungDataWorkloads.log(engine, directory, keys);
+                case COLD -> new ColdWorkloads(engine, directory, keys).run();
+                case REPLICA -> ReplicaWorkloads.run(engine, directory, keys, seconds);
+            };
             Signals.say(Signals.RESULT + Json.write(results.all(), false));
         } catch (Throwable e) {
             e.printStackTrace();

@@ -86,11 +86,19 @@ final class LmdbPeer extends NamedPeer {
         if (settings.mode() == Mode.UNFORCED) {
             flags.add(EnvFlags.MDB_NOSYNC);
         }
-        Env<ByteBuffer> env = Env.create()
-                .setMapSize(Math.max(MIN_MAP_BYTES, 6 * settings.keys() * each))
-                .setMaxDbs(1)
-                .setMaxReaders(READERS)
-                .open(directory.toFile(), flags.toArray(EnvFlags[]::new));
-        return new LmdbStore(env, env.openDbi("compare", DbiFlags.MDB_CREATE), settings);
+        Env<ByteBuffer> env = Env.builder()
+                .mapSize(Math.max(MIN_MAP_BYTES, 6 * settings.keys() * each))
+                .maxDbs(1)
+                .maxReaders(READERS)
+                .flags(flags.toArray(EnvFlags[]::new))
+                .open(directory);
+        return new LmdbStore(
+                env,
+                env.dbiBuilder()
+                        .name("compare")
+                        .defaultComparator()
+                        .flags(DbiFlags.MDB_CREATE)
+                        .open(),
+                settings);
     }
 }

@@ -14,6 +14,7 @@ import org.lmdbjava.Dbi;
 import org.lmdbjava.Env;
 import org.lmdbjava.GetOp;
 import org.lmdbjava.KeyRange;
+import org.lmdbjava.PutFlagSet;
 import org.lmdbjava.PutFlags;
 import org.lmdbjava.Txn;
 
@@ -85,7 +86,8 @@ final class LmdbStore implements Store {
         Local local = locals.get();
         Txn<ByteBuffer> txn = local.reader();
         long count = 0;
-        try (CursorIterable<ByteBuffer> found = dbi.iterate(txn, KeyRange.atLeast(local.key(from)))) {
+        try (CursorIterable<ByteBuffer> found = dbi.iterate(
+                txn, KeyRange.builder().startInclusive(local.key(from)).build())) {
             for (Iterator<KeyVal<ByteBuffer>> at = found.iterator(); count < most && at.hasNext(); count++) {
                 keys.accept(copy(at.next().key()));
             }
@@ -161,7 +163,7 @@ final class LmdbStore implements Store {
     @Override
     public Bulk bulk(WriteMethod way, boolean ascending) {
         return way == WriteMethod.BATCH
-                ? new Transactions(ascending ? new PutFlags[] {PutFlags.MDB_APPEND} : new PutFlags[0])
+                ? new Transactions(ascending ? PutFlagSet.of(PutFlags.MDB_APPEND) : PutFlagSet.empty())
                 : Store.super.bulk(way, ascending);
     }
 
@@ -174,11 +176,11 @@ final class LmdbStore implements Store {
     }
 
     private final class Transactions implements Bulk {
-        private final PutFlags[] flags;
+        private final PutFlagSet flags;
         private Txn<ByteBuffer> txn;
         private int count;
 
-        Transactions(PutFlags[] flags) {
+        Transactions(PutFlagSet flags) {
             this.flags = flags;
         }
 

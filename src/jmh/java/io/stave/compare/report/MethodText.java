@@ -97,10 +97,12 @@ final class MethodText {
     static String machine(List<Comparison> comparisons) {
         Map<String, Map<String, Set<String>>> facts = new LinkedHashMap<>();
         for (Comparison comparison : comparisons) {
-            comparison.run().facts().forEach((name, value) -> facts.computeIfAbsent(
-                            name, unused -> new LinkedHashMap<>())
-                    .computeIfAbsent(value, unused -> new LinkedHashSet<>())
-                    .add(comparison.topic().part()));
+            comparison
+                    .run()
+                    .facts()
+                    .forEach((name, value) -> facts.computeIfAbsent(name, unused -> new LinkedHashMap<>())
+                            .computeIfAbsent(value, unused -> new LinkedHashSet<>())
+                            .add(comparison.topic().part()));
         }
         facts.keySet().removeAll(OMITTED_FACTS);
         StringBuilder text = new StringBuilder("## Machine\n\n| | |\n|---|---|\n");

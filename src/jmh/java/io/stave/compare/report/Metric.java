@@ -208,12 +208,11 @@ record Metric(Workload work, String subject, WriteMethod way, String figure, Str
     /** The part of the title that all rows of this workload and write method share. */
     private String workload() {
         boolean bulk = work.name().startsWith(Workloads.LOAD) || work.name().equals(Workloads.OVERWRITE);
-        String method =
-                switch (way) {
-                    case PUT -> ", single puts";
-                    case BATCH -> ", batches of " + Text.count(WriteMethod.BATCH_RECORDS);
-                    case ASYNC -> ", asynchronous puts";
-                };
+        String method = switch (way) {
+            case PUT -> ", single puts";
+            case BATCH -> ", batches of " + Text.count(WriteMethod.BATCH_RECORDS);
+            case ASYNC -> ", asynchronous puts";
+        };
         return subject + (bulk ? method : "");
     }
 }

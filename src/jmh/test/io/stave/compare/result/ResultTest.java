@@ -104,8 +104,9 @@ class ResultTest {
     void nonFiniteResultIsNotWritten() {
         assertThrows(
                 IOException.class, () -> run(measured(0, "stave", Double.NaN)).toJson());
-        assertThrows(IOException.class, () -> run(measured(0, "stave", Double.POSITIVE_INFINITY))
-                .toJson());
+        assertThrows(
+                IOException.class,
+                () -> run(measured(0, "stave", Double.POSITIVE_INFINITY)).toJson());
     }
 
     private static Run run(Measurement... measurements) {

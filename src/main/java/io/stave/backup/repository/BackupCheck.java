@@ -85,8 +85,8 @@ public final class BackupCheck {
     private void readAllButBlobs() {
         Map<String, Check> checks = unvisited();
         checks.values().removeIf(check -> RecordChecks.isBlob(check.name()));
-        stores.forEach(
-                (store, records) -> records.segments().forEach(check -> checks.put(store + check.name(), check)));
+        stores.forEach((store, records) ->
+                records.segments().forEach(check -> checks.put(store + check.name(), check)));
         readAll(checks);
     }
 

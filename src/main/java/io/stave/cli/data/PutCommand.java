@@ -107,6 +107,7 @@ public final class PutCommand extends KeyCommand {
     }
 
     /** Puts a value that consists of {@code begin} followed by the rest of the stream. */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     private void put(byte[] key, byte[] begin, InputStream more, WriteOptions how, ProgressReporter progress)
             throws IOException {
         try (Stave store = openForWriting(create, progress);

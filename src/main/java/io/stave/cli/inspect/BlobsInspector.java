@@ -221,8 +221,15 @@ final class BlobsInspector {
     private void dropOverwritten(ListedSegment segment) throws IOException {
         try (ReadableFile file = directory.open(SegmentNames.segment(segment.id()))) {
             SegmentHeader header = SegmentHeader.read(file, segment.storeId(), segment.id());
-            var unused = new SegmentScanner().scan(file, header, file.length(), true, record -> missing.values()
-                    .removeIf(old -> record.sequence() > old.version && Arrays.equals(old.key, record.key())));
+            var unused = new SegmentScanner()
+                    .scan(
+                            file,
+                            header,
+                            file.length(),
+                            true,
+                            record -> missing.values()
+                                    .removeIf(old ->
+                                            record.sequence() > old.version && Arrays.equals(old.key, record.key())));
         } catch (NoSuchFileException | CorruptionException e) {
             return; // sealed and merged in the meantime, or damaged, which is reported elsewhere
         }

@@ -49,7 +49,7 @@ final class SegmentUsageCache {
             }
             return shares;
         } catch (StaveException e) {
-            return Map.of();
+            return new HashMap<>();
         }
     }
 }

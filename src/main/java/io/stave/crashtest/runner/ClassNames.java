@@ -105,6 +105,6 @@ final class ClassNames {
                 return FileVisitResult.CONTINUE; // a cycle of links, or nothing that the JVM could read either
             }
         });
-        return files;
+        return List.copyOf(files);
     }
 }

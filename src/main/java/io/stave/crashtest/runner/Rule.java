@@ -115,12 +115,11 @@ public record Rule(Path script, String name, List<Setting> settings, String head
             if (!SETTINGS.contains(setting.name())) {
                 throw invalid("unknown setting '" + setting.name() + "'");
             }
-            String allowed =
-                    switch (setting.name()) {
-                        case "during" -> "create|recovery|workload|close";
-                        case "hit", "every" -> "[1-9][0-9]{0,5}";
-                        default -> ".+";
-                    };
+            String allowed = switch (setting.name()) {
+                case "during" -> "create|recovery|workload|close";
+                case "hit", "every" -> "[1-9][0-9]{0,5}";
+                default -> ".+";
+            };
             if (!setting.value().matches(allowed)) {
                 throw invalid("'" + setting.name() + ": " + setting.value() + "' does not match " + allowed);
             }

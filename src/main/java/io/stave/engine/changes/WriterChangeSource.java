@@ -99,6 +99,7 @@ public final class WriterChangeSource implements ChangeSource {
         return new DurableState(version, parts);
     }
 
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     private Part part(Segment segment) {
         if (segment.state() != Segment.State.SEALED) {
             for (SegmentAppender appender : log.unsealed()) {

@@ -82,6 +82,7 @@ public final class BackgroundErrorHandler {
     }
 
     /** Stops all writes and returns the exception to throw. Its cause is the first failure, unless the heap is full. */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     public StoreFailedException stop(Throwable failure) {
         fail(failure);
         Throwable first = Objects.requireNonNull(cause.get());

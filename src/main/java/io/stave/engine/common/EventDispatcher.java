@@ -191,6 +191,7 @@ public final class EventDispatcher implements AutoCloseable {
 
     // ---- the listener
 
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     private void enqueue(Consumer<StoreListener> notice) {
         if (listener == StoreListener.NONE) {
             return;

@@ -75,6 +75,7 @@ public final class Parallel {
         }
 
         /** Drops the additional failure if there is no memory to record it. */
+        @SuppressWarnings("ReferenceEquality") // identity is meant
         private void suppress(Throwable other) {
             Throwable first = failure.get();
             try {

@@ -119,6 +119,7 @@ public class Scheduler {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     static void label(String name, @Nullable ClassLoader loader) {
         Thread current = Thread.currentThread();
         current.setName(name);

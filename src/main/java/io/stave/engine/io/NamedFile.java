@@ -107,6 +107,7 @@ final class NamedFile {
         return Interrupts.deferDuring(() -> mapOnce(mode, position, length));
     }
 
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     private Mapping mapOnce(MapMode mode, long position, long length) throws IOException {
         Set<OpenOption> options = mode == MapMode.READ_ONLY
                 ? Set.of(StandardOpenOption.READ)

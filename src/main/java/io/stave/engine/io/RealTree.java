@@ -70,7 +70,7 @@ final class RealTree implements FileTree {
                 }
             }
         } catch (NoSuchFileException e) {
-            return List.of();
+            return new ArrayList<>();
         } catch (DirectoryIteratorException e) {
             throw Objects.requireNonNull(e.getCause());
         }

@@ -265,9 +265,12 @@ public final class CompressionPolicy {
 
     /** Whether a round is worth committing even if it reclaims nothing. */
     boolean converts(RoundEncoding round) {
-        return round.groups().stream().anyMatch(group -> group.inputs().stream()
-                .anyMatch(input -> needsConversion(input, group.dictionary() != null)
-                        || (round.growth() == Growth.ALLOWED && input.isCompressed() && recodes(group, input))));
+        return round.groups().stream()
+                .anyMatch(group -> group.inputs().stream()
+                        .anyMatch(input -> needsConversion(input, group.dictionary() != null)
+                                || (round.growth() == Growth.ALLOWED
+                                        && input.isCompressed()
+                                        && recodes(group, input))));
     }
 
     private boolean recodes(RoundEncoding.Group group, Segment input) {

@@ -234,18 +234,16 @@ public final class MergePicker {
         double overThreshold = gain >= GarbageMarks.low(policy, total - gain, limits.minGarbage)
                 ? Math.min(worthCopying, (double) gain / total)
                 : Double.MAX_VALUE;
-        double minRatio =
-                switch (limits.pressure) {
-                    case AMPLE -> overThreshold;
-                    case LOW -> Math.min(overThreshold, worthCopying);
-                    case EXHAUSTED -> 0;
-                };
-        long minGain =
-                switch (limits.pressure) {
-                    case AMPLE -> limits.length / MIN_GAIN_DIVISOR;
-                    case LOW -> limits.length / MIN_URGENT_GAIN_DIVISOR;
-                    case EXHAUSTED -> 1;
-                };
+        double minRatio = switch (limits.pressure) {
+            case AMPLE -> overThreshold;
+            case LOW -> Math.min(overThreshold, worthCopying);
+            case EXHAUSTED -> 0;
+        };
+        long minGain = switch (limits.pressure) {
+            case AMPLE -> limits.length / MIN_GAIN_DIVISOR;
+            case LOW -> limits.length / MIN_URGENT_GAIN_DIVISOR;
+            case EXHAUSTED -> 1;
+        };
         List<Input> wanted = inputs.stream()
                 .filter(input -> input.gain > 0)
                 .filter(input -> input.ratio() >= Math.min(minRatio, policy.segmentDeadRatio())

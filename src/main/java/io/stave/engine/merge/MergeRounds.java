@@ -217,7 +217,7 @@ final class MergeRounds {
             throw failure;
         }
         finish(round, selected, copies, merged, pace);
-        return copies;
+        return List.copyOf(copies);
     }
 
     private MergeJob newRound(
@@ -317,6 +317,7 @@ final class MergeRounds {
      * Marks the tombstones of these segments as evaluated. Re-evaluating pays off only after reclaiming the garbage
      * they may shadow, and at least as many bytes as the evaluation has to read.
      */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     private void markEvaluated(List<Segment> evaluated) {
         for (Segment segment : evaluated) {
             long dead = segments.list().stream()

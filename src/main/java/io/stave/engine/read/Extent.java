@@ -35,6 +35,7 @@ public final class Extent {
     }
 
     /** Whether a record is close enough to be read with the same call. */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     boolean isNear(Mapping source, int offset, int length) {
         return source == mapping
                 && Math.max(to, offset + length) - Math.min(from, offset)
@@ -57,6 +58,7 @@ public final class Extent {
         bytes = cold.fetchRun(mapping, from, length());
     }
 
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     boolean contains(Mapping source, int offset, int length) {
         return source == mapping && offset >= from && length <= to - offset;
     }

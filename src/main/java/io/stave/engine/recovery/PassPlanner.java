@@ -57,7 +57,7 @@ final class PassPlanner {
         }
         if (count < pending.size() && !sampled) {
             Integer largest = Collections.max(pending, Comparator.comparingLong(stripe -> entries[stripe]));
-            pending.remove(largest);
+            pending.remove(/* element */ largest);
             return List.of(largest);
         }
         List<Integer> first =

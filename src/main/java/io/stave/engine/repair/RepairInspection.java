@@ -303,7 +303,7 @@ final class RepairInspection {
             StoreDirectory directory, ListedSegment segment, List<Damage.Range> lost) {
         List<Damage.LostRecord> records = new ArrayList<>();
         if (lost.isEmpty()) {
-            return records;
+            return List.of();
         }
         if (!segment.isSealed()) {
             return null;

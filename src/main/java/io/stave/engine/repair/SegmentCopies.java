@@ -221,7 +221,7 @@ final class SegmentCopies {
                                 directory -> SegmentVerifier.scan(directory, listed, record -> {})));
                     }
                 }
-                return copies;
+                return List.copyOf(copies);
             }
         }
         return List.of();

@@ -83,6 +83,7 @@ public final class RecordReader {
         return RecordFormat.storedChecksum(bytes, 0) == (RecordFormat.checksum(crc, bytes, 0, length) ^ mask);
     }
 
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     private ByteBuffer wrap(byte[] record) {
         return record == head ? headView : ByteBuffer.wrap(record).order(ByteOrder.LITTLE_ENDIAN);
     }
@@ -114,6 +115,7 @@ public final class RecordReader {
      *
      * @return the stored value of a longer record if {@code keepValue}, and otherwise null
      */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     private byte @Nullable [] read(
             Segment segment, int offset, int length, byte @Nullable [] fetched, int keyLength, boolean keepValue) {
         try {

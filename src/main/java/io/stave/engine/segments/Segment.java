@@ -496,7 +496,12 @@ public final class Segment implements SegmentSource {
                 maxSequence());
     }
 
-    /** Equality is identity. This hash gives sets of segments the same order in each run of a simulation. */
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return this == other;
+    }
+
+    /** This hash gives sets of segments the same order in each run of a simulation. */
     @Override
     public int hashCode() {
         return Long.hashCode(id);

@@ -41,6 +41,7 @@ final class AsyncWriteLimiter {
      * Waits until {@code bytes} more fit within the limit, or throws if the caller must not block. A write above the
      * limit is admitted when nothing else is in flight. Non-blocking callers may overtake blocked ones.
      */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     void await(long bytes, Overflow overflow) {
         boolean waits = overflow == Overflow.BLOCK && !completer.isCurrentThread();
         if (fits(bytes) && (waiting.isEmpty() || !waits)) {

@@ -134,8 +134,9 @@ class TypedFormatTest {
             string,string,string | (a,(b,c)) | nested
             """)
     void malformedInputIsRejectedWithItsCause(String type, String text, String cause) {
-        String message = assertThrows(IllegalArgumentException.class, () -> TypedFormat.of(type)
-                        .parse(text))
+        String message = assertThrows(
+                        IllegalArgumentException.class,
+                        () -> TypedFormat.of(type).parse(text))
                 .getMessage();
         assertTrue(message.contains(cause), message);
     }

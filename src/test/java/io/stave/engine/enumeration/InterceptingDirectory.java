@@ -28,11 +28,10 @@ final class InterceptingDirectory {
     static StoreDirectory before(StoreDirectory disk, Change change) {
         return proxy(StoreDirectory.class, (proxy, method, arguments) -> {
             String file = arguments != null && arguments.length > 0 && arguments[0] instanceof String name ? name : "";
-            boolean changes =
-                    switch (method.getName()) {
-                        case "create", "truncate", "rename", "delete", "forceNames" -> true;
-                        default -> false;
-                    };
+            boolean changes = switch (method.getName()) {
+                case "create", "truncate", "rename", "delete", "forceNames" -> true;
+                default -> false;
+            };
             if (changes && !change.passes(method.getName(), file)) {
                 return null;
             }
@@ -43,11 +42,10 @@ final class InterceptingDirectory {
 
     private static WritableFile file(WritableFile file, Change change) {
         return proxy(WritableFile.class, (proxy, method, arguments) -> {
-            boolean changes =
-                    switch (method.getName()) {
-                        case "write", "extend", "force" -> true;
-                        default -> false;
-                    };
+            boolean changes = switch (method.getName()) {
+                case "write", "extend", "force" -> true;
+                default -> false;
+            };
             if (changes && !change.passes(method.getName(), file.name())) {
                 return null;
             }

@@ -305,8 +305,10 @@ final class ScriptedStore {
         Change change = expiring(key, length, ttl);
         WriteOptions how =
                 change.expiry() == 0 ? writeOptions() : writeOptions().expiry(Instant.ofEpochMilli(change.expiry()));
-        runWrite("put " + WriteGenerator.show(change), List.of(change), () -> store().put(
-                        Keys.key(key), WriteGenerator.value(change), how));
+        runWrite(
+                "put " + WriteGenerator.show(change),
+                List.of(change),
+                () -> store().put(Keys.key(key), WriteGenerator.value(change), how));
     }
 
     /** Uploads about {@code length} bytes in chunks, the last chunk first. */
@@ -340,11 +342,15 @@ final class ScriptedStore {
         long version = stepLog.version(key);
         String what = "compare and set " + WriteGenerator.show(change);
         if (right) {
-            runWrite(what, List.of(change), () -> store().compareAndSet(
-                            Keys.key(key), version, WriteGenerator.value(change), writeOptions()));
+            runWrite(
+                    what,
+                    List.of(change),
+                    () -> store().compareAndSet(Keys.key(key), version, WriteGenerator.value(change), writeOptions()));
         } else {
-            refused(what, () -> store().compareAndSet(
-                            Keys.key(key), version + 1, WriteGenerator.value(change), writeOptions()));
+            refused(
+                    what,
+                    () -> store().compareAndSet(
+                                    Keys.key(key), version + 1, WriteGenerator.value(change), writeOptions()));
         }
     }
 
@@ -354,14 +360,18 @@ final class ScriptedStore {
         long expiry = ttl == 0 ? 0 : clock.millis() + ttl;
         Change change = new Change(key, value, expiry);
         Instant when = ttl == 0 ? null : Instant.ofEpochMilli(expiry);
-        runWrite("set the expiry of " + WriteGenerator.show(change), List.of(change), () -> store().setExpiry(
-                        Keys.key(key), when, writeOptions()));
+        runWrite(
+                "set the expiry of " + WriteGenerator.show(change),
+                List.of(change),
+                () -> store().setExpiry(Keys.key(key), when, writeOptions()));
     }
 
     void batch(Change... changes) {
         List<Change> all = Arrays.asList(changes);
-        runWrite("batch of " + all.size(), all, () -> store().apply(WriteGenerator.batch(all), writeOptions())
-                .firstVersion());
+        runWrite(
+                "batch of " + all.size(),
+                all,
+                () -> store().apply(WriteGenerator.batch(all), writeOptions()).firstVersion());
     }
 
     /** Drops the keys from one on that are below another in byte order, and then writes, all in one batch. */
@@ -391,8 +401,9 @@ final class ScriptedStore {
     void batchWithFailedCondition(Change... changes) {
         List<Change> all = Arrays.asList(changes);
         Batch batch = WriteGenerator.batch(all).require(Keys.key(all.get(0).key()), Long.MAX_VALUE);
-        refused("refused batch of " + all.size(), () -> store().apply(batch, writeOptions())
-                .firstVersion());
+        refused(
+                "refused batch of " + all.size(),
+                () -> store().apply(batch, writeOptions()).firstVersion());
     }
 
     /** Fails a put's append after {@code bytes} bytes. The store keeps running. */

@@ -210,8 +210,9 @@ final class FaultRun {
         byte[] value = nextValue(length);
         long version = history.version(key);
         if (right) {
-            tryWrite(List.of(new Change(key, value)), () -> open().compareAndSet(
-                            Keys.key(key), version, value, writeOptions()));
+            tryWrite(
+                    List.of(new Change(key, value)),
+                    () -> open().compareAndSet(Keys.key(key), version, value, writeOptions()));
         } else {
             attempt(() -> assertEquals(
                     Stave.NO_VERSION, open().compareAndSet(Keys.key(key), version + 1, value, writeOptions())));
@@ -225,8 +226,9 @@ final class FaultRun {
         if (held != null) {
             long expiry = ttl == 0 ? 0 : clock.millis() + ttl;
             Instant when = ttl == 0 ? null : Instant.ofEpochMilli(expiry);
-            tryWrite(List.of(new Change(key, held.value(), expiry)), () -> open().setExpiry(
-                            Keys.key(key), when, writeOptions()));
+            tryWrite(
+                    List.of(new Change(key, held.value(), expiry)),
+                    () -> open().setExpiry(Keys.key(key), when, writeOptions()));
         }
     }
 

@@ -387,8 +387,9 @@ class KeydirImageTest {
         disk.capacity(4 << 20);
         try (Stave store = Engine.open(disk, OPTIONS.segmentLength(64 << 10), INLINE.withImageKeys(KEYS))) {
             fillAndSave(store);
-            assertThrows(StoreFullException.class, () -> IntStream.range(0, 1000)
-                    .forEach(i -> store.put(key(i), new byte[10_000])));
+            assertThrows(
+                    StoreFullException.class,
+                    () -> IntStream.range(0, 1000).forEach(i -> store.put(key(i), new byte[10_000])));
             assertEquals(List.of(), KeydirImage.files(disk));
             StoreInternals.imageSaver(store).catchUp();
             assertEquals(List.of(), KeydirImage.files(disk));

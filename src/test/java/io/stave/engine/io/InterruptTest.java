@@ -95,19 +95,20 @@ class InterruptTest {
 
     @TestFactory
     Stream<DynamicTest> fileOperationsSucceedOnInterruptedThreadAndKeepTheFlag() {
-        return Stream.of("real", "simulated").flatMap(kind -> calls().entrySet().stream()
-                .map(call -> DynamicTest.dynamicTest(kind + ": " + call.getKey(), () -> {
-                    Path own = path.resolve(kind + call.getKey().hashCode());
-                    try (StoreDirectory directory =
-                            kind.equals("real") ? RealDirectory.create(own) : new SimulatedDirectory()) {
-                        StoreDirectoryContract.create(directory, "old", BYTES);
-                        Thread.currentThread().interrupt();
-                        call.getValue().run(directory);
-                        assertTrue(Thread.interrupted(), "the flag was lost");
-                        call.getValue().run(directory);
-                        assertFalse(Thread.interrupted(), "unexpected interrupt flag");
-                    }
-                })));
+        return Stream.of("real", "simulated")
+                .flatMap(kind -> calls().entrySet().stream()
+                        .map(call -> DynamicTest.dynamicTest(kind + ": " + call.getKey(), () -> {
+                            Path own = path.resolve(kind + call.getKey().hashCode());
+                            try (StoreDirectory directory =
+                                    kind.equals("real") ? RealDirectory.create(own) : new SimulatedDirectory()) {
+                                StoreDirectoryContract.create(directory, "old", BYTES);
+                                Thread.currentThread().interrupt();
+                                call.getValue().run(directory);
+                                assertTrue(Thread.interrupted(), "the flag was lost");
+                                call.getValue().run(directory);
+                                assertFalse(Thread.interrupted(), "unexpected interrupt flag");
+                            }
+                        })));
     }
 
     @Test

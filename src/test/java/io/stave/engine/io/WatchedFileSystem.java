@@ -32,7 +32,9 @@ import org.jspecify.annotations.Nullable;
  */
 public class WatchedFileSystem extends FileSystemProvider {
 
+    @SuppressWarnings("this-escape") // it only stores the reference
     private final WatchedPath.Names files = new WatchedPath.Names(this);
+
     private final List<String> events = new ArrayList<>();
     private final List<Integer> writes = new ArrayList<>();
     private final Set<Path> failing = new HashSet<>();

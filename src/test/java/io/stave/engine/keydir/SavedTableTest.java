@@ -70,8 +70,9 @@ class SavedTableTest {
                     .backWith(
                             save(old, () -> {
                                 if (restoring.get()) { // Writers on other threads must not wait for the copy.
-                                    assertTimeoutPreemptively(Duration.ofMinutes(1), () -> IntStream.range(0, 5)
-                                            .forEach(i -> write.run()));
+                                    assertTimeoutPreemptively(
+                                            Duration.ofMinutes(1),
+                                            () -> IntStream.range(0, 5).forEach(i -> write.run()));
                                 }
                             }),
                             () -> {});

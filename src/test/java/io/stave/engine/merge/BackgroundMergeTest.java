@@ -367,8 +367,9 @@ class BackgroundMergeTest {
         List<String> left =
                 store.stats().segments().stream().map(SegmentStats::fileName).toList();
         assertTrue(left.contains(bad));
-        assertTrue(store.stats().space().deadBytes() < 2 * SEGMENT, () -> store.stats()
-                .toString());
+        assertTrue(
+                store.stats().space().deadBytes() < 2 * SEGMENT,
+                () -> store.stats().toString());
         int reads = gate.count(GateDirectory.FileOp.READ, bad::equals);
         settle(store);
         assertEquals(

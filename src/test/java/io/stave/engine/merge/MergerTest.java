@@ -269,8 +269,9 @@ class MergerTest extends MergeStores {
         assertTrue(
                 store.planMerge(ids(store).subList(1, 3)).segmentIds().stream().noneMatch(id -> id == 4));
         store.merge(List.of(1L));
-        assertTrue(store.planMerge().segmentIds().contains(4L), () -> store.planMerge()
-                .toString());
+        assertTrue(
+                store.planMerge().segmentIds().contains(4L),
+                () -> store.planMerge().toString());
         assertEquals(1, store.merge(List.of(4L)).tombstonesDropped());
         store.close();
     }

@@ -192,8 +192,9 @@ class SummaryTest {
 
     @Test
     void keyThatReturnsWhenTheClockIsSetBackIsCounted() {
-        with(disk, store -> jobs(store)
-                .put(job(3000), "", WriteOptions.defaults().timeToLive(Duration.ofMillis(10))));
+        with(
+                disk,
+                store -> jobs(store).put(job(3000), "", WriteOptions.defaults().timeToLive(Duration.ofMillis(10))));
         with(disk, store -> {
             clock.advance(10);
             store.planMerge();

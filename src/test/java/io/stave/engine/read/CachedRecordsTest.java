@@ -246,8 +246,9 @@ class CachedRecordsTest {
             file.writeLong(-1);
         }
         assertAll(store, "monday");
-        assertThrows(BackupException.class, () -> Backups.open(root.resolve("backups"))
-                .create(store));
+        assertThrows(
+                BackupException.class,
+                () -> Backups.open(root.resolve("backups")).create(store));
     }
 
     private static void copy(Path from, Path to) throws IOException {

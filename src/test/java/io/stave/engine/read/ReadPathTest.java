@@ -98,8 +98,10 @@ class ReadPathTest {
             return UTF_8.decode(value).toString();
         });
         assertEquals("value", read);
-        assertEquals("value", store.read(ByteBuffer.wrap(KEY), (value, v) -> UTF_8.decode(value)
-                .toString()));
+        assertEquals(
+                "value",
+                store.read(
+                        ByteBuffer.wrap(KEY), (value, v) -> UTF_8.decode(value).toString()));
     }
 
     @Test

@@ -103,12 +103,14 @@ class RecoveryTest {
                     .append(value == null ? "-" : new String(value))
                     .append(' ');
         }
-        store.stats().segments().forEach(s -> shown.append(s.id())
-                .append(':')
-                .append(s.length())
-                .append('/')
-                .append(s.liveBytes())
-                .append(' '));
+        store.stats()
+                .segments()
+                .forEach(s -> shown.append(s.id())
+                        .append(':')
+                        .append(s.length())
+                        .append('/')
+                        .append(s.liveBytes())
+                        .append(' '));
         return shown.toString();
     }
 

@@ -198,11 +198,13 @@ class HintBuilderTest {
             directory.delete(HintFile.name(round));
             new HintBuilder(directory, HASH).build(file.sealed(), records, hintBuffer);
             assertArrayEquals(expected, directory.content(HintFile.name(round)), "round " + round);
-            assertThrows(IOException.class, () -> new HintBuilder(directory, HASH)
-                    .build(file.sealed(), records + 1, hintBuffer));
+            assertThrows(
+                    IOException.class,
+                    () -> new HintBuilder(directory, HASH).build(file.sealed(), records + 1, hintBuffer));
             hintBuffer.close();
-            assertThrows(IOException.class, () -> new HintBuilder(directory, HASH)
-                    .build(file.sealed(), records, hintBuffer));
+            assertThrows(
+                    IOException.class,
+                    () -> new HintBuilder(directory, HASH).build(file.sealed(), records, hintBuffer));
         }
         assertEquals(List.of(), directory.leaks());
     }

@@ -78,8 +78,7 @@ class AppendFailureTest {
         return new NoSpaceException("a segment", null);
     }
 
-    /** Fails the next write to a segment, and only that one. */
-    /** Returns whether the write has failed by now. */
+    /** Fails the next write to a segment, and only that one. Returns whether that write has failed by now. */
     private AtomicBoolean failNextWrite(IOException failure) {
         AtomicBoolean done = new AtomicBoolean();
         directory.rule((act, name, position, length) -> {

@@ -240,9 +240,9 @@ class BatchFailureTest {
         putAll(store, 1);
         for (int bytes : new int[] {700, WriteRequest.LARGE + 5000}) {
             breakOff(directory, bytes, 300, new IOException("Input/output error"));
-            CompletionException failure =
-                    assertThrows(CompletionException.class, () -> store.applyAsync(batch(bytes, 2))
-                            .join());
+            CompletionException failure = assertThrows(
+                    CompletionException.class,
+                    () -> store.applyAsync(batch(bytes, 2)).join());
             assertTrue(failure.getCause() instanceof StoreIOException, failure::toString);
             assertFalse(shows(store, 1, bytes, 2));
             assertEquals(0, store.stats().operations().asyncBytesInFlight());

@@ -105,7 +105,7 @@ final class SegmentKeys {
             try {
                 sortUpTo(length, scan);
             } catch (SegmentReplacedException e) {
-                return List.of(); // the snapshot still has the file
+                return new ArrayList<>(); // the snapshot still has the file
             }
             List<SortedRecords> within = new ArrayList<>(runs);
             within.removeIf(run -> run.end() > length);

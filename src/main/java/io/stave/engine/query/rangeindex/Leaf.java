@@ -343,7 +343,7 @@ public final class Leaf {
         List<Leaf> parts = new ArrayList<>(
                 of(from, middle, items.subList(0, half), validity).split(maxKeys));
         parts.addAll(of(middle, to, items.subList(half, items.size()), validity).split(maxKeys));
-        return parts;
+        return List.copyOf(parts);
     }
 
     /** Returns the most central item that shares least with its predecessor. A split there keeps long prefixes. */

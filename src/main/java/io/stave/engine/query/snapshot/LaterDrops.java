@@ -80,6 +80,6 @@ final class LaterDrops {
             later.add(drop);
         }
         Collections.reverse(later);
-        return later;
+        return List.copyOf(later);
     }
 }

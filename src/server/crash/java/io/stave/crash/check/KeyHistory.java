@@ -174,16 +174,15 @@ public final class KeyHistory {
      * may still follow that read, but the values that they and other reads depended on may have been discarded.
      */
     private static @Nullable Operation since(Operation read, Operation operation) {
-        boolean isOver =
-                switch (operation.kind) {
-                    case READ, OLD_READ -> operation.start < read.end;
-                    case MISMATCH -> true;
-                    case ADD -> operation.completed() && operation.value <= read.value;
-                    case WRITE, REPLACE, CHANGE ->
-                        operation.completed()
-                                ? operation.end < read.start || operation.value == read.value
-                                : operation.value != ABSENT && operation.value == read.value;
-                };
+        boolean isOver = switch (operation.kind) {
+            case READ, OLD_READ -> operation.start < read.end;
+            case MISMATCH -> true;
+            case ADD -> operation.completed() && operation.value <= read.value;
+            case WRITE, REPLACE, CHANGE ->
+                operation.completed()
+                        ? operation.end < read.start || operation.value == read.value
+                        : operation.value != ABSENT && operation.value == read.value;
+        };
         return isOver ? null : operation.unconditional();
     }
 

@@ -133,14 +133,13 @@ final class KeyOrder {
         int addition = addition(position.done);
         for (int i : possible(position.done)) {
             Operation operation = sorted.get(i);
-            boolean writes =
-                    switch (operation.kind()) {
-                        case WRITE -> needed == 0;
-                        case REPLACE -> operation.expected() == state && needed <= (operation.needs(state) ? 1 : 0);
-                        case CHANGE -> state != KeyHistory.ABSENT && needed == 0;
-                        case ADD -> i == addition && needed == 0;
-                        case READ, OLD_READ, MISMATCH -> false;
-                    };
+            boolean writes = switch (operation.kind()) {
+                case WRITE -> needed == 0;
+                case REPLACE -> operation.expected() == state && needed <= (operation.needs(state) ? 1 : 0);
+                case CHANGE -> state != KeyHistory.ABSENT && needed == 0;
+                case ADD -> i == addition && needed == 0;
+                case READ, OLD_READ, MISMATCH -> false;
+            };
             if (writes) {
                 BitSet done = (BitSet) position.done.clone();
                 done.set(i);

@@ -110,8 +110,13 @@ final class KeyWriter {
                     return false;
                 }
                 String condition = ",\"if\":" + (found.version() == 0 ? "\"absent\"" : found.version());
-                return write(Kind.REPLACE, history, found.value(), value, at.node(), () -> at.web()
-                        .call(both(halves, value, condition)));
+                return write(
+                        Kind.REPLACE,
+                        history,
+                        found.value(),
+                        value,
+                        at.node(),
+                        () -> at.web().call(both(halves, value, condition)));
             }
             default -> {
                 // MSET
@@ -190,13 +195,23 @@ final class KeyWriter {
         int node = at.node();
         return switch (bytes.length > ScenarioValues.MAX_TRANSACTION_VALUE_LENGTH ? 2 : random.nextInt(7)) {
             case 0 ->
-                write(Kind.REPLACE, history, KeyHistory.ABSENT, value, node, () -> at.redis()
-                        .call(set(history.key(), bytes, "NX")));
+                write(
+                        Kind.REPLACE,
+                        history,
+                        KeyHistory.ABSENT,
+                        value,
+                        node,
+                        () -> at.redis().call(set(history.key(), bytes, "NX")));
             case 1 ->
                 write(Kind.CHANGE, history, 0, value, node, () -> at.redis().call(set(history.key(), bytes, "XX")));
             case 2 ->
-                write(Kind.CHANGE, history, 0, value, node, () -> at.web()
-                        .call(Request.http("PUT", history.key(), bytes, ANY)));
+                write(
+                        Kind.CHANGE,
+                        history,
+                        0,
+                        value,
+                        node,
+                        () -> at.web().call(Request.http("PUT", history.key(), bytes, ANY)));
             case 3 -> replaceWatched(history, at, value, bytes);
             default -> replaceVersion(history, at, value, bytes);
         };
@@ -220,8 +235,12 @@ final class KeyWriter {
                 ? Request.http("DELETE", history.key(), "", condition)
                 : Request.http("PUT", history.key(), bytes, condition);
         return write(
-                Kind.REPLACE, history, found.value(), deletes ? KeyHistory.ABSENT : value, at.node(), () -> at.web()
-                        .call(request));
+                Kind.REPLACE,
+                history,
+                found.value(),
+                deletes ? KeyHistory.ABSENT : value,
+                at.node(),
+                () -> at.web().call(request));
     }
 
     private boolean replaceWatched(KeyHistory history, Connections at, long value, byte[] bytes) throws IOException {

@@ -348,8 +348,9 @@ public final class RegionScenario {
                     "node " + node + " stays out",
                     () -> send(node, "GET /kv/first").status() == 503);
             Jvm process = nodes.get(node);
-            until("the node logs the reason", () -> process.output()
-                    .contains("the cluster was recovered without this node"));
+            until(
+                    "the node logs the reason",
+                    () -> process.output().contains("the cluster was recovered without this node"));
         }
         try (ServerConnection connection = connect(3)) {
             check(connection.call(connection.get("after")).isDone(), "eu has kept its data");

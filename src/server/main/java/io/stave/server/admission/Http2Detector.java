@@ -5,7 +5,9 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.http.DefaultHttpRequest;
+import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -97,10 +99,21 @@ final class Http2Detector extends ChannelInboundHandlerAdapter {
         pipeline.addAfter("h2c", null, new ChannelInboundHandlerAdapter() {
             @Override
             public void channelRead(ChannelHandlerContext here, Object request) {
-                here.pipeline().remove(this);
+                here.pipeline().replace(this, null, new UpgradeRemover());
             }
         });
         pipeline.context("httpEncoder")
                 .fireChannelRead(new DefaultHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.GET, "/"));
+    }
+
+    /** Java's HTTP client offers h2c by default, and Vert.x refuses such a request if it has not upgraded it. */
+    private static final class UpgradeRemover extends ChannelInboundHandlerAdapter {
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object message) {
+            if (message instanceof HttpRequest request) {
+                request.headers().remove(HttpHeaderNames.UPGRADE);
+            }
+            context.fireChannelRead(message);
+        }
     }
 }

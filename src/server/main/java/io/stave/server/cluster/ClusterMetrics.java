@@ -40,8 +40,12 @@ final class ClusterMetrics implements MeterBinder {
 
     @Override
     public void bindTo(MeterRegistry registry) {
-        gauge(registry, "members", "members", "Members of the cluster", () -> members.list()
-                .size());
+        gauge(
+                registry,
+                "members",
+                "members",
+                "Members of the cluster",
+                () -> members.list().size());
         gauge(registry, "answering.members", "members", "Members that respond", () -> count(MemberState::answers));
         gauge(
                 registry,
@@ -49,8 +53,12 @@ final class ClusterMetrics implements MeterBinder {
                 "members",
                 "Members whose data differs from their peers'; alert if not 0",
                 () -> count(member -> member.data() == Data.DIFFERENT));
-        gauge(registry, "shards", "shards", "Shards that hold data", () -> shards.list()
-                .size());
+        gauge(
+                registry,
+                "shards",
+                "shards",
+                "Shards that hold data",
+                () -> shards.list().size());
         gauge(
                 registry,
                 "unled.shards",
@@ -114,12 +122,18 @@ final class ClusterMetrics implements MeterBinder {
                         ReplicaDigestCheck::equalSince)
                 .description("When the data of all members was last found equal, as Unix time; 0 if never")
                 .register(registry);
-        gauge(registry, "log", "entries", "Entries in the log", () -> supervisor
-                .member()
-                .logEntries());
-        gauge(registry, "log.size", BaseUnits.BYTES, "Size of the Raft log on disk", () -> context.node()
-                .log()
-                .bytes());
+        gauge(
+                registry,
+                "log",
+                "entries",
+                "Entries in the log",
+                () -> supervisor.member().logEntries());
+        gauge(
+                registry,
+                "log.size",
+                BaseUnits.BYTES,
+                "Size of the Raft log on disk",
+                () -> context.node().log().bytes());
         FunctionCounter.builder("stave.cluster.elections", context.leadership(), LeaderTracker::elections)
                 .description("Elections that this node has seen")
                 .register(registry);

@@ -38,9 +38,10 @@ final class OptionValues {
     }
 
     static long cacheSize(String option, String text) {
-        return read(option, text, size -> Options.defaults()
-                .cacheBytes(Sizes.parse(size))
-                .cacheBytes());
+        return read(
+                option,
+                text,
+                size -> Options.defaults().cacheBytes(Sizes.parse(size)).cacheBytes());
     }
 
     /** Validates a backup target, rejecting a path that contains unexpanded shell syntax. */

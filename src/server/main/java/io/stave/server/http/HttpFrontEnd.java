@@ -233,29 +233,28 @@ public final class HttpFrontEnd implements Handler<HttpServerRequest> {
 
     /** Serves the read-only endpoints. */
     private void report(Exchange exchange, String path) {
-        Runnable respond =
-                switch (path) {
-                    case "/livez" -> () -> StatusHandler.live(exchange);
-                    case "/readyz" -> () -> reports.ready(exchange);
-                    case "/metrics" ->
-                        () -> {
-                            guard.admit(exchange, Right.READ, null);
-                            reports.metrics(exchange);
-                        };
-                    case "/api/v1/status" ->
-                        () -> {
-                            guard.admit(exchange, Right.READ, null);
-                            reports.status(exchange);
-                        };
-                    case "/api/v1/live" ->
-                        () -> {
-                            Grant grant = guard.identify(exchange);
-                            grant.check(Right.READ, null);
-                            reports.recent(exchange, grant.right() == Right.ADMIN);
-                        };
-                    case "/api/v1/namespaces" -> () -> reports.namespaces(exchange, guard.identify(exchange));
-                    default -> file(exchange, path);
+        Runnable respond = switch (path) {
+            case "/livez" -> () -> StatusHandler.live(exchange);
+            case "/readyz" -> () -> reports.ready(exchange);
+            case "/metrics" ->
+                () -> {
+                    guard.admit(exchange, Right.READ, null);
+                    reports.metrics(exchange);
                 };
+            case "/api/v1/status" ->
+                () -> {
+                    guard.admit(exchange, Right.READ, null);
+                    reports.status(exchange);
+                };
+            case "/api/v1/live" ->
+                () -> {
+                    Grant grant = guard.identify(exchange);
+                    grant.check(Right.READ, null);
+                    reports.recent(exchange, grant.right() == Right.ADMIN);
+                };
+            case "/api/v1/namespaces" -> () -> reports.namespaces(exchange, guard.identify(exchange));
+            default -> file(exchange, path);
+        };
         if (checkMethod(exchange, "GET", "HEAD")) {
             respond.run();
         }

@@ -145,8 +145,11 @@ public final class ReplySequencer {
                 || !replyToRead(replyWriter, value.join())) {
             Reply<@Nullable Value> later = (found, out) -> writeRead(replyWriter, found, out);
             long estimate = pendingBytes(value);
-            reads.add(add(later, false, cost + estimate), estimate, value, () -> shared.service()
-                    .get(key, consistency));
+            reads.add(
+                    add(later, false, cost + estimate),
+                    estimate,
+                    value,
+                    () -> shared.service().get(key, consistency));
         }
     }
 

@@ -30,6 +30,7 @@ public final class SessionAuth {
     }
 
     /** Recomputes the permissions if tokens were created or revoked, and returns whether it did. */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     boolean refresh() {
         if (tokens == access.state()) {
             return false;

@@ -280,6 +280,7 @@ abstract class ApplyBatch extends KeyState {
     }
 
     /** Whether a write is superseded by a later write of its key, and so never reaches the store. */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     boolean isReplaced(Write write) {
         return write.replaceable && newest(write) != write;
     }

@@ -129,6 +129,7 @@ final class KeyCounts {
      *
      * @return the action to run once the batch is stored
      */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     Runnable prepare(Stave store, ApplyBatch batch) {
         if (tallies.isEmpty()) {
             return () -> {};

@@ -374,6 +374,7 @@ public final class ReplicaChanges {
     // ---- called by the apply thread
 
     /** {@return the changes of a batch, or null if there are no readers} */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     @Nullable
     List<KeyChange> of(ApplyBatch done) {
         if (!caching) {

@@ -243,8 +243,10 @@ abstract class ReplicaReads {
      */
     public Page list(
             Slots wanted, Namespace namespace, byte[] prefix, byte @Nullable [] after, int limit, boolean values) {
-        return read(wanted, () -> KeyScans.page(store(), wanted, namespace, prefix, after, limit, values)
-                .ahead(state().behind()));
+        return read(
+                wanted,
+                () -> KeyScans.page(store(), wanted, namespace, prefix, after, limit, values)
+                        .ahead(state().behind()));
     }
 
     final <T> T read(Slots wanted, Supplier<T> read) {

@@ -55,6 +55,7 @@ final class StoredChanges {
     }
 
     /** Whether this reads the replica's current store. */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     boolean isOf(Stave present) {
         return store == present;
     }

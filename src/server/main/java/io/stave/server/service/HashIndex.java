@@ -41,6 +41,7 @@ final class HashIndex {
     }
 
     /** {@return the offset of a field, or {@link #ABSENT}} */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     int find(byte[] name) {
         if (name != lastName) {
             lastOffset = table == null && scans++ < MAX_SCANS ? scan(name) : probe(name);

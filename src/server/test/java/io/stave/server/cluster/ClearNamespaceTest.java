@@ -36,8 +36,9 @@ class ClearNamespaceTest extends TestNodes {
         grow(3);
         splitInto(2);
         until(() -> nodes.stream().allMatch(node -> featureVersions(node).has(FeatureVersions.DROPS)));
-        until(() -> nodes.stream().allMatch(node -> node.shards().here().stream()
-                .allMatch(shard -> shard.replica().children().isEmpty())));
+        until(() -> nodes.stream()
+                .allMatch(node -> node.shards().here().stream()
+                        .allMatch(shard -> shard.replica().children().isEmpty())));
     }
 
     @Test

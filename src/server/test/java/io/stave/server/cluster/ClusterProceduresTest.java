@@ -91,8 +91,11 @@ class ClusterProceduresTest {
             for (int i = 0; i < 300; i++) {
                 all.add(next().call(List.of(call)));
                 if (i % 100 == 50) {
-                    NODES.stream().filter(node -> node.member().isLeader()).forEach(node -> node.member()
-                            .transferLeadership(com.alipay.sofa.jraft.entity.PeerId.ANY_PEER, "requested by the test"));
+                    NODES.stream()
+                            .filter(node -> node.member().isLeader())
+                            .forEach(node -> node.member()
+                                    .transferLeadership(
+                                            com.alipay.sofa.jraft.entity.PeerId.ANY_PEER, "requested by the test"));
                 }
             }
             long acknowledged = all.stream()

@@ -116,9 +116,9 @@ class LeaderClientTest {
                     },
                     null);
             for (Command change : List.of(add, put)) {
-                CompletionException failure =
-                        assertThrows(CompletionException.class, () -> client.execute(ServiceTransaction.of(change))
-                                .join());
+                CompletionException failure = assertThrows(
+                        CompletionException.class,
+                        () -> client.execute(ServiceTransaction.of(change)).join());
                 assertEquals(
                         Reason.UNAVAILABLE,
                         RemoteShard.toServiceException(failure).reason(),

@@ -224,11 +224,12 @@ class MembersTest {
         NODES.get(1).announce("one:7379", "one:6379");
         until(() -> stateSeenBy(0, 1).http().equals("one:7379")
                 && stateSeenBy(2, 1).redis().equals("one:6379"));
-        until(() -> NODES.stream().allMatch(node -> node.members().stream()
-                .filter(MemberState::leads)
-                .map(MemberState::node)
-                .toList()
-                .equals(List.of(ADDRESSES.get(leader())))));
+        until(() -> NODES.stream()
+                .allMatch(node -> node.members().stream()
+                        .filter(MemberState::leads)
+                        .map(MemberState::node)
+                        .toList()
+                        .equals(List.of(ADDRESSES.get(leader())))));
         int leader = leader();
         int other = (leader + 1) % COUNT;
         MeterRegistry registry = new SimpleMeterRegistry();
@@ -358,10 +359,12 @@ class MembersTest {
         for (int start = 0; start < 2; start++) {
             ClusterService stopped = NODES.get(diverged);
             assertFalse(stopped.health().ready());
-            assertThrows(CompletionException.class, () -> stopped.get(KEY, Consistency.ONE)
-                    .join());
-            assertThrows(CompletionException.class, () -> stopped.get(KEY, Consistency.QUORUM)
-                    .join());
+            assertThrows(
+                    CompletionException.class,
+                    () -> stopped.get(KEY, Consistency.ONE).join());
+            assertThrows(
+                    CompletionException.class,
+                    () -> stopped.get(KEY, Consistency.QUORUM).join());
             until(() -> tryPut(0) == null);
             stopped.close();
             NODES.set(diverged, open(diverged));

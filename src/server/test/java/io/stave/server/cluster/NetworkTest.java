@@ -526,15 +526,19 @@ public class NetworkTest {
                             asking.ask(at, ControlPlane.JOIN, Fields.of("a", "x"))
                                     .get(),
                             "a"));
-            assertThrows(ExecutionException.class, () -> asking.ask(at, MembershipProtocol.REMOVE.name(), Fields.of())
-                    .get());
+            assertThrows(
+                    ExecutionException.class,
+                    () -> asking.ask(at, MembershipProtocol.REMOVE.name(), Fields.of())
+                            .get());
             assertThrows(Exception.class, () -> send(client, PING));
         }
         Invitation elsewhere = Invitation.of(CertificateAuthority.create(), self, "", Instant.now());
         try (PeerNetwork client = new PeerNetwork(null, elsewhere.forClient())) {
-            assertThrows(ExecutionException.class, () -> new ControlPlane(client)
-                    .ask(at, ControlPlane.JOIN, Fields.of())
-                    .get());
+            assertThrows(
+                    ExecutionException.class,
+                    () -> new ControlPlane(client)
+                            .ask(at, ControlPlane.JOIN, Fields.of())
+                            .get());
         }
     }
 

@@ -64,9 +64,10 @@ class RegionsTest extends TestNodes {
         List<Integer> wanted = List.of(voters);
         return nodes.stream()
                 .allMatch(node -> node.members().size() == nodes.size()
-                        && IntStream.range(0, nodes.size()).allMatch(other -> node.members().stream()
-                                .filter(member -> member.node().equals(address(other)))
-                                .allMatch(member -> member.votes() == wanted.contains(other))));
+                        && IntStream.range(0, nodes.size())
+                                .allMatch(other -> node.members().stream()
+                                        .filter(member -> member.node().equals(address(other)))
+                                        .allMatch(member -> member.votes() == wanted.contains(other))));
     }
 
     /** Removes a node from the group, as happens if the leader fails in the middle of a role change. */
@@ -189,8 +190,9 @@ class RegionsTest extends TestNodes {
             until(() -> lost.stream()
                     .allMatch(node -> node.health().problems().toString().contains("was recovered without this node")));
             for (ClusterService node : lost) {
-                assertThrows(CompletionException.class, () -> node.get(key("counter"), Consistency.ONE)
-                        .join());
+                assertThrows(
+                        CompletionException.class,
+                        () -> node.get(key("counter"), Consistency.ONE).join());
             }
         } finally {
             lost.forEach(ClusterService::close);

@@ -41,6 +41,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -48,9 +49,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
+import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.Jedis;
-import redis.clients.jedis.JedisCluster;
 import redis.clients.jedis.exceptions.JedisDataException;
 
 /** Tests growing one server to two replicas and shrinking back to one, from the command line. */
@@ -296,7 +297,12 @@ class ClusterCommandTest {
             String output = run(new ClusterCommand.Shards(terminal), data, "2");
             assertTrue(output.contains("is in 2 shards"), output);
             assertTrue(run(new ClusterStatusCommand(terminal), data).contains("8192-16383"));
-            try (JedisCluster jedis = new JedisCluster(new HostAndPort("127.0.0.1", server.redisPort()), 60_000)) {
+            try (var jedis = redis.clients.jedis.RedisClusterClient.builder()
+                    .nodes(Set.of(new HostAndPort("127.0.0.1", server.redisPort())))
+                    .clientConfig(DefaultJedisClientConfig.builder()
+                            .timeoutMillis(60_000)
+                            .build())
+                    .build()) {
                 for (int i = 0; i < 100; i++) {
                     assertEquals("OK", jedis.set("key" + i, "value" + i));
                     assertEquals("value" + i, jedis.get("key" + i));

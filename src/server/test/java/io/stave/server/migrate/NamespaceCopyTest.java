@@ -380,9 +380,10 @@ class NamespaceCopyTest {
 
     /** Replaces c0, c1 and so on with cursors. */
     private static String cursors(String text) {
-        return Pattern.compile("\\bc(\\d)\\b").matcher(text).replaceAll(found -> FeedPosition.of(
-                        1, Long.parseLong(found.group(1)))
-                .encode());
+        return Pattern.compile("\\bc(\\d)\\b")
+                .matcher(text)
+                .replaceAll(found ->
+                        FeedPosition.of(1, Long.parseLong(found.group(1))).encode());
     }
 
     /** A scripted response to a request whose path contains {@code path}. It may be truncated. */

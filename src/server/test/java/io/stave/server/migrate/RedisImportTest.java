@@ -342,14 +342,13 @@ class RedisImportTest {
                 BufferedReader words = new BufferedReader(
                         new InputStreamReader(client.getInputStream(), StandardCharsets.ISO_8859_1))) {
             for (String word = words.readLine(); word != null; word = words.readLine()) {
-                String reply =
-                        switch (word) {
-                            case "SCAN" -> "*2\r\n$1\r\n0\r\n*0\r\n";
-                            case "INFO" -> "$18\r\nredis_mode:cluster\r\n";
-                            case "READONLY" -> "+OK\r\n";
-                            case "STRLEN" -> "-MOVED 1 another\r\n";
-                            default -> "";
-                        };
+                String reply = switch (word) {
+                    case "SCAN" -> "*2\r\n$1\r\n0\r\n*0\r\n";
+                    case "INFO" -> "$18\r\nredis_mode:cluster\r\n";
+                    case "READONLY" -> "+OK\r\n";
+                    case "STRLEN" -> "-MOVED 1 another\r\n";
+                    default -> "";
+                };
                 client.getOutputStream().write(reply.getBytes(StandardCharsets.ISO_8859_1));
             }
         } catch (IOException e) {

@@ -17,7 +17,6 @@ import org.junit.jupiter.api.io.TempDir;
 import redis.clients.jedis.AbstractTransaction;
 import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.HostAndPort;
-import redis.clients.jedis.JedisPooled;
 import redis.clients.jedis.Pipeline;
 import redis.clients.jedis.Response;
 import redis.clients.jedis.params.SetParams;
@@ -42,9 +41,11 @@ class RedisClientsTest {
 
     @Test
     void jedisCanRunCommandsPipelinesAndTransactions() {
-        try (JedisPooled jedis = new JedisPooled(
-                new HostAndPort("127.0.0.1", server.redisPort()),
-                DefaultJedisClientConfig.builder().timeoutMillis(60_000).build())) {
+        try (var jedis = redis.clients.jedis.RedisClient.builder()
+                .hostAndPort(new HostAndPort("127.0.0.1", server.redisPort()))
+                .clientConfig(
+                        DefaultJedisClientConfig.builder().timeoutMillis(60_000).build())
+                .build()) {
             assertEquals("OK", jedis.set("jedis", "1", SetParams.setParams().ex(100)));
             assertEquals(2, jedis.incr("jedis"));
             assertTrue(jedis.ttl("jedis") > 0);

@@ -129,13 +129,12 @@ class ReplicaTest {
             NamespacedKey key = key(random.nextInt(5));
             long expiry = random.nextInt(3) == 0 ? 1 + random.nextInt(3_000) : Value.NEVER;
             byte[] value = Integer.toString(random.nextInt(100)).getBytes(US_ASCII);
-            Condition condition =
-                    switch (random.nextInt(5)) {
-                        case 0 -> Condition.ABSENT;
-                        case 1 -> Condition.PRESENT;
-                        case 2 -> Condition.version(1 + random.nextInt(1_000));
-                        default -> Condition.NONE;
-                    };
+            Condition condition = switch (random.nextInt(5)) {
+                case 0 -> Condition.ABSENT;
+                case 1 -> Condition.PRESENT;
+                case 2 -> Condition.version(1 + random.nextInt(1_000));
+                default -> Condition.NONE;
+            };
             commands.add(
                     switch (random.nextInt(12)) {
                         case 0 -> new Delete(key, condition, random.nextBoolean());

@@ -324,8 +324,9 @@ class SegmentScannerTest {
         }
         image.put("last", "");
         CorruptOnRereadFile file = new CorruptOnRereadFile(image.toBytes());
-        IOException e = assertThrows(IOException.class, () -> new SegmentScanner()
-                .scan(file, image.header, file.length(), true, r -> seen.add(Seen.of(r))));
+        IOException e = assertThrows(
+                IOException.class,
+                () -> new SegmentScanner().scan(file, image.header, file.length(), true, r -> seen.add(Seen.of(r))));
         assertTrue(e.getMessage().contains("changed while"), e::toString);
         assertEquals(List.of(), seen);
     }
@@ -377,10 +378,14 @@ class SegmentScannerTest {
     void visitorExceptionPropagates() {
         image.put("a", "1");
         IOException thrown = new IOException("enough");
-        assertSame(thrown, assertThrows(IOException.class, () -> new SegmentScanner()
-                .scan(image.file(image.toBytes()), image.header, image.end(), true, r -> {
-                    throw thrown;
-                })));
+        assertSame(
+                thrown,
+                assertThrows(
+                        IOException.class,
+                        () -> new SegmentScanner()
+                                .scan(image.file(image.toBytes()), image.header, image.end(), true, r -> {
+                                    throw thrown;
+                                })));
     }
 
     /** A scan resumed at any record returns the remaining ones and ends where the full scan does. */

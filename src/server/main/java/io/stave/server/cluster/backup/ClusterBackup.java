@@ -143,7 +143,7 @@ public final class ClusterBackup {
             Endpoint node = eligibleNodes(part.number(), replicas).stream()
                     .min(Comparator.comparing((Endpoint one) -> failed.contains(one))
                             .thenComparing(one -> !one.toString().equals(before.get(part.number())))
-                            .thenComparing(
+                            .thenComparingInt(
                                     one -> plan.getOrDefault(one, List.of()).size()))
                     .orElseThrow(
                             () -> unavailable("no node is known to have a complete replica of shard " + part.number()));

@@ -174,8 +174,9 @@ public final class MembershipService {
                 .findFirst();
         CompletableFuture<Boolean> in = members.contains(peer)
                 ? before.map(this::removePredecessor).orElseGet(() -> admit(peer, request))
-                : verifyAddress(peer).thenCompose(reached -> before.map(this::removePredecessor)
-                        .orElseGet(() -> admit(peer, request)));
+                : verifyAddress(peer)
+                        .thenCompose(
+                                reached -> before.map(this::removePredecessor).orElseGet(() -> admit(peer, request)));
         return in.completeOnTimeout(false, ADD_RESPONSE_SECONDS, TimeUnit.SECONDS)
                 .thenApply(done -> new MemberStatus(done, false));
     }

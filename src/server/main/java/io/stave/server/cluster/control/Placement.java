@@ -113,8 +113,9 @@ public final class Placement {
         Map<Integer, List<String>> learners = new HashMap<>();
         regions.forEach((region, nodes) -> {
             if (!region.equals(primary)) {
-                of(nodes, 1, now).forEach((shard, one) -> learners.computeIfAbsent(shard, unused -> new ArrayList<>())
-                        .addAll(one));
+                of(nodes, 1, now)
+                        .forEach((shard, one) -> learners.computeIfAbsent(shard, unused -> new ArrayList<>())
+                                .addAll(one));
             }
         });
         Map<Integer, Assignment> places = new LinkedHashMap<>();
@@ -194,7 +195,7 @@ public final class Placement {
         return of(shard).stream()
                 .max(Comparator.comparingLong((String node) -> replicasInSameZone(shard, node))
                         .thenComparingDouble(node -> load(node, 0))
-                        .thenComparing(node -> affinity(shard, node)))
+                        .thenComparingInt(node -> affinity(shard, node)))
                 .orElseThrow();
     }
 
@@ -205,7 +206,7 @@ public final class Placement {
                 .map(Node::name)
                 .min(Comparator.comparingLong((String node) -> replicasInSameZone(shard, node))
                         .thenComparingDouble(node -> load(node, 1))
-                        .thenComparing(node -> affinity(shard, node)))
+                        .thenComparingInt(node -> affinity(shard, node)))
                 .orElse(null);
     }
 

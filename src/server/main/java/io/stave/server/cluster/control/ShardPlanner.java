@@ -84,9 +84,10 @@ final class ShardPlanner implements Planner {
     private static boolean isCreated(Part part, ShardView groups) {
         List<PeerId> group = groups.all(part.number());
         return !group.isEmpty()
-                && group.stream().allMatch(member -> groups.replica(member.getEndpoint(), part.number())
-                        .filter(replica -> replica.name().equals(member) && replica.applied() > 0)
-                        .isPresent());
+                && group.stream()
+                        .allMatch(member -> groups.replica(member.getEndpoint(), part.number())
+                                .filter(replica -> replica.name().equals(member) && replica.applied() > 0)
+                                .isPresent());
     }
 
     /** Starts a split if there are too few shards. */

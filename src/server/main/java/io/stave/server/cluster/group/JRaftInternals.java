@@ -50,8 +50,9 @@ final class JRaftInternals {
     }
 
     private static boolean isCalledBy(String method, int depth) {
-        return StackWalker.getInstance().walk(frames -> frames.limit(depth)
-                .anyMatch(frame -> frame.getMethodName().equals(method)));
+        return StackWalker.getInstance()
+                .walk(frames -> frames.limit(depth)
+                        .anyMatch(frame -> frame.getMethodName().equals(method)));
     }
 
     /**

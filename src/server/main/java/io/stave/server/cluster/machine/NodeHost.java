@@ -76,7 +76,7 @@ public interface NodeHost {
 
             private volatile @Nullable FileStore disk;
 
-            /** Cached, because the lookup reads the mount table. The free space is still queried on each call. */
+            // Cached, because the lookup reads the mount table. The free space is still queried on each call.
             private FileStore disk() throws IOException {
                 FileStore known = disk;
                 if (known == null) {

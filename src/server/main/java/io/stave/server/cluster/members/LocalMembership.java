@@ -189,11 +189,12 @@ public final class LocalMembership {
         List<Endpoint> members = known().stream().map(PeerId::getEndpoint).toList();
         for (PeerId node : NodeFile.peers(epochs().allLost())) {
             if (!members.contains(node.getEndpoint())) {
-                var unused = exchangeEpochs(node).thenAccept(report -> NodeFile.peers(report.members()).stream()
-                        .filter(other -> !members.contains(other.getEndpoint()))
-                        .forEach(other -> {
-                            var unusedReply = exchangeEpochs(other);
-                        }));
+                var unused = exchangeEpochs(node)
+                        .thenAccept(report -> NodeFile.peers(report.members()).stream()
+                                .filter(other -> !members.contains(other.getEndpoint()))
+                                .forEach(other -> {
+                                    var unusedReply = exchangeEpochs(other);
+                                }));
             }
         }
     }

@@ -100,8 +100,9 @@ public final class PeerMonitor implements AutoCloseable {
         this.network = network;
         this.memory = new PeerMemory(context.root(), self.toString(), run, this::logs);
         // Anonymous, so that the peer does not mistake it for the comparison of memories that precedes votes.
-        network.refusals().onConnect(peer -> control.ask(peer, StateProtocol.STATE, StateRequest.ANONYMOUS)
-                .thenAccept(response -> network.refusals().set(peer, refusal(response.report()))));
+        network.refusals()
+                .onConnect(peer -> control.ask(peer, StateProtocol.STATE, StateRequest.ANONYMOUS)
+                        .thenAccept(response -> network.refusals().set(peer, refusal(response.report()))));
         control.serve(StateProtocol.STATE, request -> CompletableFuture.completedFuture(respond(request)));
         control.serve(StateProtocol.MEMBERS, request -> CompletableFuture.completedFuture(new MemberStates(list())));
     }

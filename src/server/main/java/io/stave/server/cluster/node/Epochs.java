@@ -49,7 +49,7 @@ public record Epochs(List<Epoch> all, long led) {
     private static final Comparator<Epoch> ORDER = Comparator.comparingInt(
                     (Epoch epoch) -> epoch.lost().size())
             .thenComparing(epoch -> String.join(",", epoch.lost()))
-            .thenComparing(Epoch::number);
+            .thenComparingLong(Epoch::number);
 
     /** The current epoch; 0 if there has never been a recovery. */
     public long number() {

@@ -124,7 +124,7 @@ final class Renewal {
             return null;
         }
         List<Integer> rest = new ArrayList<>(places);
-        rest.remove(index);
+        rest.remove(/* index */ index);
         return new Renewal(written, late, rest);
     }
 

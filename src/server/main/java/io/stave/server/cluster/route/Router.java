@@ -51,9 +51,9 @@ public final class Router {
     }
 
     public CompletableFuture<@Nullable Value> get(NamespacedKey key, Consistency consistency) {
-        return retryIfMoved(
-                deadline -> this.<@Nullable Value>read(shardNumber(key), shard -> shard.get(key, consistency, deadline)
-                        .thenApply(value -> recordLocation(value, shard, key))));
+        return retryIfMoved(deadline -> this.<@Nullable Value>read(
+                shardNumber(key),
+                shard -> shard.get(key, consistency, deadline).thenApply(value -> recordLocation(value, shard, key))));
     }
 
     /** Reads from a shard, and from the other replicas if the local one turns out to be damaged. */
@@ -219,11 +219,12 @@ public final class Router {
     }
 
     public CompletableFuture<List<Namespace>> namespaces() {
-        return queryAllShards(ShardQuery.Namespaces::new, Consistency.QUORUM).thenApply(all -> all.stream()
-                .flatMap(List::stream)
-                .distinct()
-                .sorted(Comparator.comparingInt(Router::length).thenComparing(Namespace::name))
-                .toList());
+        return queryAllShards(ShardQuery.Namespaces::new, Consistency.QUORUM)
+                .thenApply(all -> all.stream()
+                        .flatMap(List::stream)
+                        .distinct()
+                        .sorted(Comparator.comparingInt(Router::length).thenComparing(Namespace::name))
+                        .toList());
     }
 
     /** Shorter names sort first, as in a single store. */
@@ -318,6 +319,7 @@ public final class Router {
         }
 
         /** Switches to the value's current shard after a failed read; returns whether that is a different one. */
+        @SuppressWarnings("ReferenceEquality") // identity is meant
         private synchronized boolean relocate(Download failed, boolean isDamaged) {
             if (download == failed && !closed) {
                 int number = shards.refresh().of(slot);

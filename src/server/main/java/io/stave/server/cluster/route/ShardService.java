@@ -76,9 +76,10 @@ public final class ShardService {
 
     /** Serves a peer's {@link RemoteShard#execute}. */
     private static CompletableFuture<ByteString> serve(ShardHandle shard, ByteString request) {
-        return reply(request, wanted -> shard.execute(
-                        TransactionCodec.read(wanted), LEVELS[request.byteAt(0)], deadline(shard))
-                .thenApply(outcome -> OutcomeCodec.encode(Attempt.done(outcome))));
+        return reply(
+                request,
+                wanted -> shard.execute(TransactionCodec.read(wanted), LEVELS[request.byteAt(0)], deadline(shard))
+                        .thenApply(outcome -> OutcomeCodec.encode(Attempt.done(outcome))));
     }
 
     /** Serves a peer's {@link RemoteShard#ask}. */

@@ -52,6 +52,7 @@ public final class HttpAuthorizer {
      *
      * @param namespace the request's namespace, or null for the whole server
      */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     public void admit(Exchange exchange, Right needed, @Nullable Namespace namespace) {
         Object state = shared.access().state();
         identify(exchange).check(needed, namespace);

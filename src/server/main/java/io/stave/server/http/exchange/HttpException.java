@@ -65,17 +65,16 @@ public final class HttpException extends RuntimeException {
     }
 
     private static HttpException of(ServiceException failure) {
-        int status =
-                switch (failure.reason()) {
-                    case INVALID_NAMESPACE, KEY_TOO_LONG -> 400;
-                    case VALUE_TOO_LONG -> 413;
-                    case IDEMPOTENCY_KEY_REUSED -> 422;
-                    case QUOTA_EXCEEDED, DISK_FULL -> 507;
-                    case BUSY, UNAVAILABLE, MOVED -> 503;
-                    case DAMAGED -> 500;
-                    // Not 5xx: many clients retry those automatically, which is unsafe here.
-                    case OUTCOME_UNKNOWN, CROSS_SLOT -> 409;
-                };
+        int status = switch (failure.reason()) {
+            case INVALID_NAMESPACE, KEY_TOO_LONG -> 400;
+            case VALUE_TOO_LONG -> 413;
+            case IDEMPOTENCY_KEY_REUSED -> 422;
+            case QUOTA_EXCEEDED, DISK_FULL -> 507;
+            case BUSY, UNAVAILABLE, MOVED -> 503;
+            case DAMAGED -> 500;
+            // Not 5xx: many clients retry those automatically, which is unsafe here.
+            case OUTCOME_UNKNOWN, CROSS_SLOT -> 409;
+        };
         HttpException refusal =
                 new HttpException(status, failure.reason().name(), String.valueOf(failure.getMessage()));
         return status == 503 ? refusal.with("Retry-After", RETRY_AFTER_SECONDS) : refusal;

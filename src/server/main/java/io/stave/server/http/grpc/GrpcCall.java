@@ -130,6 +130,7 @@ public final class GrpcCall {
     }
 
     /** Delivers the client's messages to the receiver in order. */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     <T extends Message> void receive(Parser<T> parser, Receiver<T> receiver) {
         exchange.receive(data -> exchange.attempt(() -> add(data, 0, parser, receiver)), end -> {
             exchange.received();
@@ -173,6 +174,7 @@ public final class GrpcCall {
      *
      * @param rest runs later if this returns false
      */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     private <T extends Message> boolean take(Parser<T> parser, Receiver<T> receiver, Runnable rest) {
         byte[] full = part;
         filled = 0;

@@ -152,20 +152,20 @@ public final class GrpcFrontEnd {
         ServerReflectionResponse.Builder response = ServerReflectionResponse.newBuilder()
                 .setValidHost(request.getHost())
                 .setOriginalRequest(request);
-        FileDescriptor file =
-                switch (request.getMessageRequestCase()) {
-                    case FILE_BY_FILENAME -> Files.BY_NAME.get(request.getFileByFilename());
-                    case FILE_CONTAINING_SYMBOL -> Files.BY_NAME.get(request.getFileContainingSymbol());
-                    default -> null;
-                };
+        FileDescriptor file = switch (request.getMessageRequestCase()) {
+            case FILE_BY_FILENAME -> Files.BY_NAME.get(request.getFileByFilename());
+            case FILE_CONTAINING_SYMBOL -> Files.BY_NAME.get(request.getFileContainingSymbol());
+            default -> null;
+        };
         if (file != null) {
             response.setFileDescriptorResponse(FileDescriptorResponse.newBuilder()
                     .addFileDescriptorProto(file.toProto().toByteString()));
         } else if (request.hasListServices()) {
             ListServiceResponse.Builder names = ListServiceResponse.newBuilder();
-            services().forEach(known -> known.getServices()
-                    .forEach(service ->
-                            names.addService(ServiceResponse.newBuilder().setName(service.getFullName()))));
+            services()
+                    .forEach(known -> known.getServices()
+                            .forEach(service -> names.addService(
+                                    ServiceResponse.newBuilder().setName(service.getFullName()))));
             response.setListServicesResponse(names);
         } else {
             response.setErrorResponse(

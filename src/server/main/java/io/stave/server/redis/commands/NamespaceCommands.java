@@ -86,9 +86,10 @@ final class NamespaceCommands {
         if (!namespaces.hasNext()) {
             return CompletableFuture.completedFuture(null);
         }
-        return service.clear(namespaces.next()).thenCompose(wrote -> clear(service, namespaces)
-                .exceptionallyCompose(failure ->
-                        CompletableFuture.failedFuture(wrote ? PartialWrites.afterWrites(failure) : failure)));
+        return service.clear(namespaces.next())
+                .thenCompose(wrote -> clear(service, namespaces)
+                        .exceptionallyCompose(failure ->
+                                CompletableFuture.failedFuture(wrote ? PartialWrites.afterWrites(failure) : failure)));
     }
 
     private static CompletableFuture<Page> list(

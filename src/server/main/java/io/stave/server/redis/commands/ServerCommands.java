@@ -116,8 +116,9 @@ final class ServerCommands {
             Map<String, String> found = new TreeMap<>(SETTINGS);
             found.putAll(HASH_SETTINGS);
             found.put(KEY_EVENTS, events.setting());
-            boolean unused = found.keySet().removeIf(name -> patterns.stream()
-                    .noneMatch(pattern -> pattern.matches(name.getBytes(StandardCharsets.UTF_8))));
+            boolean unused = found.keySet()
+                    .removeIf(name -> patterns.stream()
+                            .noneMatch(pattern -> pattern.matches(name.getBytes(StandardCharsets.UTF_8))));
             client.reply((nothing, out) -> {
                 out.map(found.size());
                 found.forEach((name, value) -> {

@@ -50,8 +50,12 @@ final class StringCommands {
     static void addTo(RedisCommandTable verbs) {
         verbs.add("GET", 2, Group.READ, KeySpec.ONE, (client, words) -> client.read(client.key(words, 1), VALUE));
         verbs.add("SET", -3, Group.WRITE, KeySpec.ONE, StringCommands::set);
-        verbs.add("SETNX", 3, Group.WRITE, KeySpec.ONE, (client, words) -> client.incoming()
-                .put(words, 2, Value.NEVER, Condition.ABSENT, ONE_IF_DONE));
+        verbs.add(
+                "SETNX",
+                3,
+                Group.WRITE,
+                KeySpec.ONE,
+                (client, words) -> client.incoming().put(words, 2, Value.NEVER, Condition.ABSENT, ONE_IF_DONE));
         verbs.add(
                 "SETEX",
                 4,

@@ -34,6 +34,7 @@ final class Closure extends LuaFunction {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     public Object[] call(LuaState run, Object[] arguments) {
         CallFrame frame = frame(run, arguments);
         run.top = frame;

@@ -155,6 +155,7 @@ public final class Coroutine {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     private Object[] suspend(Object[] values) {
         top = run.top;
         NativeCall yielding = run.nativeCall;

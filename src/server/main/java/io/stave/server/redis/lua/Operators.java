@@ -29,6 +29,7 @@ public final class Operators {
         return values.length == 0 ? NIL : values[0];
     }
 
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     public static boolean isTrue(Object value) {
         return value != NIL && value != Boolean.FALSE && !Boolean.FALSE.equals(value);
     }
@@ -219,6 +220,7 @@ public final class Operators {
         return LuaString.of(bytes);
     }
 
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     public static boolean areEqual(LuaState run, Object a, Object b) {
         if (a == b) {
             return !(a instanceof Double number) || !number.isNaN();
@@ -256,6 +258,7 @@ public final class Operators {
         return compare(run, a, b, LESS_OR_EQUAL);
     }
 
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     private static boolean compare(LuaState run, Object a, Object b, LuaString event) {
         Object own = metamethod(a, event);
         if (own == NIL || own != metamethod(b, event)) {

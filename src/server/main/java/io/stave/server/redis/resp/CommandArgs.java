@@ -88,6 +88,7 @@ public final class CommandArgs {
      *
      * @return the additional bytes now held
      */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     int moveOutOf(byte[] shared) {
         int first = moved;
         while (first < count && arrays[first] != shared) {

@@ -102,6 +102,7 @@ public final class Glob {
     }
 
     /** Complements the set of characters that a position accepts. */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     private void invert(int place) {
         defaultMask[place >>> 6] ^= 1L << place;
         for (long[] places : masks) {
@@ -111,6 +112,7 @@ public final class Glob {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     private void allow(int one, int other, int place) {
         int from = Math.min(one & 0xFF, other & 0xFF);
         int to = Math.max(one & 0xFF, other & 0xFF);

@@ -19,15 +19,14 @@ public final class RedisErrors {
     public static String line(Throwable failure) {
         Throwable cause = ServiceException.cause(failure);
         if (cause instanceof ServiceException known) {
-            String word =
-                    switch (known.reason()) {
-                        case BUSY -> "TRYAGAIN ";
-                        case UNAVAILABLE -> "LOADING ";
-                        case DISK_FULL -> "MISCONF ";
-                        case QUOTA_EXCEEDED -> "OOM ";
-                        case CROSS_SLOT -> "CROSSSLOT ";
-                        default -> "ERR ";
-                    };
+            String word = switch (known.reason()) {
+                case BUSY -> "TRYAGAIN ";
+                case UNAVAILABLE -> "LOADING ";
+                case DISK_FULL -> "MISCONF ";
+                case QUOTA_EXCEEDED -> "OOM ";
+                case CROSS_SLOT -> "CROSSSLOT ";
+                default -> "ERR ";
+            };
             return word + known.getMessage();
         }
         if (cause instanceof ReplyException) {

@@ -41,11 +41,12 @@ final class StoredScripts {
     /** Completes with the source that has this digest, or null. */
     static CompletableFuture<@Nullable LuaString> find(KeyValueService service, String digest) {
         String wanted = digest.toLowerCase(Locale.ROOT);
-        return service.get(KEY, Consistency.QUORUM).thenApply(record -> texts(record).stream()
-                .filter(text -> CompiledScript.digest(text).equals(wanted))
-                .findFirst()
-                .map(LuaString::of)
-                .orElse(null));
+        return service.get(KEY, Consistency.QUORUM)
+                .thenApply(record -> texts(record).stream()
+                        .filter(text -> CompiledScript.digest(text).equals(wanted))
+                        .findFirst()
+                        .map(LuaString::of)
+                        .orElse(null));
     }
 
     /** Stores a script. One that is too large for the record stays in this node's cache only. */

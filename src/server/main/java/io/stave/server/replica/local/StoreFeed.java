@@ -230,6 +230,7 @@ final class StoreFeed implements Watchers.Source, AutoCloseable {
     }
 
     /** Reads a page, with up to {@code valueBytes} of values. */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     private ChangePage read(ReaderCache<Reader> known, FeedPosition after, byte[] prefix, int limit, int valueBytes) {
         Stave present = store.get();
         long place = after.of(Slots.ALL);

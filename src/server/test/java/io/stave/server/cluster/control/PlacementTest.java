@@ -65,8 +65,8 @@ class PlacementTest {
         loads.forEach((node, load) -> assertTrue(Math.abs(load - share) < 2, () -> node + " has " + load));
         Map<String, Integer> leads = new HashMap<>();
         placed.values().forEach(members -> leads.merge(members.get(0), 1, Integer::sum));
-        leads.forEach(
-                (node, load) -> assertTrue(load <= (double) placed.size() / nodes + 2, () -> node + " leads " + load));
+        leads.forEach((node, load) ->
+                assertTrue(load <= (double) placed.size() / nodes + 2, () -> node + " leads " + load));
         placed.values().forEach(members -> assertEquals(members.size(), new HashSet<>(members).size()));
     }
 

@@ -30,9 +30,11 @@ class ShardPlannerTest {
 
     /** Runs the planner to completion, checking that every shard stays writable and keeps its data. */
     private List<Step> settle(ClusterModel cluster) {
-        return cluster.settle(planner, step -> cluster.map.shards().stream()
-                .filter(part -> part.number() > 1 && cluster.isLed(part.number()))
-                .forEach(part -> assertTrue(cluster.isSound(part.number()), "" + step)));
+        return cluster.settle(
+                planner,
+                step -> cluster.map.shards().stream()
+                        .filter(part -> part.number() > 1 && cluster.isLed(part.number()))
+                        .forEach(part -> assertTrue(cluster.isSound(part.number()), "" + step)));
     }
 
     private ClusterModel sharded(int nodes, int shards) {

@@ -313,11 +313,13 @@ final class SimulatedController implements ClusterOperations {
         }
         return leader == null || isForwarded
                 ? node.failed("the cluster has no leader")
-                : node.call(leader.getEndpoint(), () -> simulation
-                        .nodes
-                        .get(leader.getEndpoint())
-                        .controller
-                        .atLeader(true, response));
+                : node.call(
+                        leader.getEndpoint(),
+                        () -> simulation
+                                .nodes
+                                .get(leader.getEndpoint())
+                                .controller
+                                .atLeader(true, response));
     }
 
     /** Includes a node that is temporarily out of the group for a role change. */
@@ -374,14 +376,16 @@ final class SimulatedController implements ClusterOperations {
 
     /** Whether a node is a member, according to a leader that has applied all committed entries. */
     CompletableFuture<Boolean> isMember(PeerId name) {
-        return atLeader(false, leader -> leader.home()
-                .append(new ServiceTransaction(List.of(), List.of(), false, null))
-                .thenApply(done -> {
-                    if (done == null) {
-                        throw new ServiceException(ServiceException.Reason.UNAVAILABLE, "not the leader");
-                    }
-                    return leader.all().contains(name);
-                }));
+        return atLeader(
+                false,
+                leader -> leader.home()
+                        .append(new ServiceTransaction(List.of(), List.of(), false, null))
+                        .thenApply(done -> {
+                            if (done == null) {
+                                throw new ServiceException(ServiceException.Reason.UNAVAILABLE, "not the leader");
+                            }
+                            return leader.all().contains(name);
+                        }));
     }
 
     /** Removes a node, draining it first if it may host shard replicas. */
@@ -412,11 +416,13 @@ final class SimulatedController implements ClusterOperations {
             if (home().leads || next == null) {
                 node.fail(done, "no other node has become leader yet");
             } else {
-                var unused = node.call(next.getEndpoint(), () -> simulation
-                                .nodes
-                                .get(next.getEndpoint())
-                                .controller
-                                .remove(removed))
+                var unused = node.call(
+                                next.getEndpoint(),
+                                () -> simulation
+                                        .nodes
+                                        .get(next.getEndpoint())
+                                        .controller
+                                        .remove(removed))
                         .whenComplete((response, failure) -> {
                             if (failure == null) {
                                 done.complete(response);

@@ -329,9 +329,10 @@ final class SimulatedNode {
     void notifyLostNodes() {
         for (PeerId lost : NodeFile.peers(epochs.allLost())) {
             if (isElsewhere(lost)) {
-                var unused = introduceTo(lost).thenAccept(reported -> reported.members.stream()
-                        .filter(this::isElsewhere)
-                        .forEach(this::introduceTo));
+                var unused = introduceTo(lost)
+                        .thenAccept(reported -> reported.members.stream()
+                                .filter(this::isElsewhere)
+                                .forEach(this::introduceTo));
             }
         }
     }

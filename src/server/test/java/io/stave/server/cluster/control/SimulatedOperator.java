@@ -276,8 +276,9 @@ final class SimulatedOperator {
     /** Whether only dead nodes have some group's data, so that only a backup could help. */
     boolean hasLostAllCopies() {
         return !dead.isEmpty()
-                && simulation.checks.groups().stream().anyMatch(group -> simulation.replicas(group).stream()
-                        .noneMatch(replica -> !dead.contains(replica.node) && replica.last != null));
+                && simulation.checks.groups().stream()
+                        .anyMatch(group -> simulation.replicas(group).stream()
+                                .noneMatch(replica -> !dead.contains(replica.node) && replica.last != null));
     }
 
     /**

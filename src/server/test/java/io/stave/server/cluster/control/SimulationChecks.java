@@ -346,11 +346,12 @@ final class SimulationChecks {
 
     /** Whether every group has some data outside these nodes. */
     boolean isLeftWithout(List<SimulatedNode> nodes) {
-        return acknowledged.keySet().stream().allMatch(group -> simulation.replicas(group).stream()
-                .anyMatch(replica -> replica.last != null
-                        && replica(replica.name, group) != null
-                        && acknowledged.get(group).members.all().contains(replica.name)
-                        && !nodes.contains(replica.node)));
+        return acknowledged.keySet().stream()
+                .allMatch(group -> simulation.replicas(group).stream()
+                        .anyMatch(replica -> replica.last != null
+                                && replica(replica.name, group) != null
+                                && acknowledged.get(group).members.all().contains(replica.name)
+                                && !nodes.contains(replica.node)));
     }
 
     private boolean canBeCreated(int group) {

@@ -74,9 +74,9 @@ class RemoteShardTest {
         Command read = new Command.Get(NamespacedKey.of(Namespace.DEFAULT, new byte[NamespacedKey.MAX_LENGTH]));
         ServiceTransaction reads = new ServiceTransaction(Collections.nCopies(70, read), List.of(), false, null);
         RemoteShard shard = shard(List::of);
-        CompletionException failure =
-                assertThrows(CompletionException.class, () -> shard.execute(reads, Consistency.QUORUM)
-                        .join());
+        CompletionException failure = assertThrows(
+                CompletionException.class,
+                () -> shard.execute(reads, Consistency.QUORUM).join());
         assertEquals(
                 Reason.VALUE_TOO_LONG,
                 assertInstanceOf(ServiceException.class, failure.getCause()).reason());
@@ -119,11 +119,13 @@ class RemoteShardTest {
             }
             return List.of();
         });
-        assertThrows(ExecutionException.class, () -> shard.get(
-                        NamespacedKey.of(Namespace.DEFAULT, new byte[1]),
-                        Consistency.ONE,
-                        Deadline.ofRequest(NodeHost.of(directory)))
-                .get(1, TimeUnit.MINUTES));
+        assertThrows(
+                ExecutionException.class,
+                () -> shard.get(
+                                NamespacedKey.of(Namespace.DEFAULT, new byte[1]),
+                                Consistency.ONE,
+                                Deadline.ofRequest(NodeHost.of(directory)))
+                        .get(1, TimeUnit.MINUTES));
     }
 
     /** Otherwise the client would wait forever. */

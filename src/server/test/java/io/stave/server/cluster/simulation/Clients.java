@@ -241,9 +241,13 @@ final class Clients {
         Process process = cluster.process(node);
         if (process != null) {
             ServiceTransaction read = ServiceTransaction.of(new Get(key));
-            send(node, read, Consistency.ONE, count, unused -> {}, () -> process.handOffs
-                    .get(key)
-                    .thenApply(Clients::found));
+            send(
+                    node,
+                    read,
+                    Consistency.ONE,
+                    count,
+                    unused -> {},
+                    () -> process.handOffs.get(key).thenApply(Clients::found));
         }
     }
 
@@ -318,9 +322,13 @@ final class Clients {
         };
         // A plain GET takes a separate path through the router.
         if (process != null && reads.length == 1 && count % 4 != 0) {
-            send(node, transaction, Consistency.QUORUM, count, then, () -> process.router
-                    .get(reads[0].key(), Consistency.QUORUM)
-                    .thenApply(Clients::found));
+            send(
+                    node,
+                    transaction,
+                    Consistency.QUORUM,
+                    count,
+                    then,
+                    () -> process.router.get(reads[0].key(), Consistency.QUORUM).thenApply(Clients::found));
         } else {
             send(node, transaction, count, then);
         }

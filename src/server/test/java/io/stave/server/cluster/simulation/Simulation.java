@@ -65,13 +65,14 @@ final class Simulation {
         for (int more = 0; more < 50 && !hasConverged(); more++) {
             world.runUntil(world.millis() + 100);
         }
-        cluster.logs().forEach((group, log) -> cluster.members(group).forEach(member -> {
-            Process process = Objects.requireNonNull(cluster.process(member.getEndpoint()));
-            if (!process.has(group) || process.raft(group).getLastAppliedLogIndex() < log.last()) {
-                throw new Violation(member + " has not caught up in group " + group);
-            }
-            log.compare(process.replica(group).digest());
-        }));
+        cluster.logs()
+                .forEach((group, log) -> cluster.members(group).forEach(member -> {
+                    Process process = Objects.requireNonNull(cluster.process(member.getEndpoint()));
+                    if (!process.has(group) || process.raft(group).getLastAppliedLogIndex() < log.last()) {
+                        throw new Violation(member + " has not caught up in group " + group);
+                    }
+                    log.compare(process.replica(group).digest());
+                }));
         for (int node = 0; node < schedule.nodes(); node++) {
             List<String> waiting =
                     clients.haveHandedOff() ? cluster.simulatedHost(node).waiting() : List.of();
@@ -87,11 +88,12 @@ final class Simulation {
 
     /** Whether all replicas have caught up. An entry that advances log time may still be in flight. */
     private boolean hasConverged() {
-        return cluster.logs().entrySet().stream().allMatch(log -> cluster.members(log.getKey()).stream()
-                .map(member -> Objects.requireNonNull(cluster.process(member.getEndpoint())))
-                .allMatch(process -> process.has(log.getKey())
-                        && process.raft(log.getKey()).getLastAppliedLogIndex()
-                                >= log.getValue().last()));
+        return cluster.logs().entrySet().stream()
+                .allMatch(log -> cluster.members(log.getKey()).stream()
+                        .map(member -> Objects.requireNonNull(cluster.process(member.getEndpoint())))
+                        .allMatch(process -> process.has(log.getKey())
+                                && process.raft(log.getKey()).getLastAppliedLogIndex()
+                                        >= log.getValue().last()));
     }
 
     private void take(Step step, Random random) {
@@ -139,13 +141,17 @@ final class Simulation {
                 after(millis, () -> cluster.setClocks(all, -jump));
             }
             case SNAPSHOT ->
-                on(node, process -> cluster.logs().keySet().stream()
-                        .filter(process::has)
-                        .forEach(process::snapshot));
+                on(
+                        node,
+                        process -> cluster.logs().keySet().stream()
+                                .filter(process::has)
+                                .forEach(process::snapshot));
             case ELECTION ->
-                on(node, process -> cluster.logs().keySet().stream()
-                        .filter(process::has)
-                        .forEach(group -> process.raft(group).startElection(true)));
+                on(
+                        node,
+                        process -> cluster.logs().keySet().stream()
+                                .filter(process::has)
+                                .forEach(group -> process.raft(group).startElection(true)));
             case SPLIT -> cluster.split(node);
             case FLUSH -> on(node, process -> NamespaceFlush.run(process, world, random));
             case CLEANING -> on(node, Process::clean);

@@ -92,8 +92,9 @@ class GrpcRightsTest {
         UploadRequest first = UploadRequest.newBuilder()
                 .setPut(PutRequest.getDefaultInstance())
                 .build();
-        CompletionException error = assertThrows(CompletionException.class, () -> client.upload(first, new byte[0], 1)
-                .join());
+        CompletionException error = assertThrows(
+                CompletionException.class,
+                () -> client.upload(first, new byte[0], 1).join());
         return ((StatusRuntimeException) error.getCause()).getStatus().getCode();
     }
 

@@ -371,12 +371,16 @@ class GrpcTest {
     @Test
     void protobufFieldNumbersNeverChange() throws IOException {
         StringBuilder fields = new StringBuilder();
-        Stave.getDescriptor().getEnumTypes().forEach(type -> type.getValues()
-                .forEach(value -> fields.append(value.getFullName() + " = " + value.getNumber() + "\n")));
-        Stave.getDescriptor().getMessageTypes().forEach(type -> type.getFields()
-                .forEach(field -> fields.append((field.isRepeated() ? "repeated " : "")
-                        + field.getType().name().toLowerCase(Locale.ROOT) + " " + field.getFullName() + " = "
-                        + field.getNumber() + "\n")));
+        Stave.getDescriptor()
+                .getEnumTypes()
+                .forEach(type -> type.getValues()
+                        .forEach(value -> fields.append(value.getFullName() + " = " + value.getNumber() + "\n")));
+        Stave.getDescriptor()
+                .getMessageTypes()
+                .forEach(type -> type.getFields()
+                        .forEach(field -> fields.append((field.isRepeated() ? "repeated " : "")
+                                + field.getType().name().toLowerCase(Locale.ROOT) + " " + field.getFullName() + " = "
+                                + field.getNumber() + "\n")));
         Stave.getDescriptor()
                 .getServices()
                 .get(0)

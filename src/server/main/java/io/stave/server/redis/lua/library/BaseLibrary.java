@@ -105,6 +105,7 @@ public final class BaseLibrary {
         return number == null ? NIL : number;
     }
 
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     private static void addTables(LuaTable globals) {
         LuaFunction.add(globals, "next", (run, with) -> next(run, with.table(1), with.get(2)));
         Object next = globals.get("next");

@@ -48,21 +48,20 @@ final class JsonReader {
 
     private LuaError expected(String what) {
         int next = peek();
-        String found =
-                switch (next) {
-                    case -1 -> "T_END";
-                    case '{' -> "T_OBJ_BEGIN";
-                    case '}' -> "T_OBJ_END";
-                    case '[' -> "T_ARR_BEGIN";
-                    case ']' -> "T_ARR_END";
-                    case ',' -> "T_COMMA";
-                    case ':' -> "T_COLON";
-                    case '"' -> "T_STRING";
-                    default ->
-                        isHere("true") || isHere("false")
-                                ? "T_BOOLEAN"
-                                : isHere("null") ? "T_NULL" : isNumber(next) ? "T_NUMBER" : "invalid token";
-                };
+        String found = switch (next) {
+            case -1 -> "T_END";
+            case '{' -> "T_OBJ_BEGIN";
+            case '}' -> "T_OBJ_END";
+            case '[' -> "T_ARR_BEGIN";
+            case ']' -> "T_ARR_END";
+            case ',' -> "T_COMMA";
+            case ':' -> "T_COLON";
+            case '"' -> "T_STRING";
+            default ->
+                isHere("true") || isHere("false")
+                        ? "T_BOOLEAN"
+                        : isHere("null") ? "T_NULL" : isNumber(next) ? "T_NUMBER" : "invalid token";
+        };
         return run.error("Expected " + what + " but found " + found + " at character " + (at + 1));
     }
 
@@ -113,13 +112,12 @@ final class JsonReader {
             end++;
         }
         String written = new String(text.bytes(), at, end - at, StandardCharsets.ISO_8859_1);
-        Double number =
-                switch (written.toLowerCase(java.util.Locale.ROOT)) {
-                    case "inf", "infinity", "+inf" -> Double.POSITIVE_INFINITY;
-                    case "-inf", "-infinity" -> Double.NEGATIVE_INFINITY;
-                    case "nan", "-nan" -> Double.NaN;
-                    default -> LuaNumbers.parse(written);
-                };
+        Double number = switch (written.toLowerCase(java.util.Locale.ROOT)) {
+            case "inf", "infinity", "+inf" -> Double.POSITIVE_INFINITY;
+            case "-inf", "-infinity" -> Double.NEGATIVE_INFINITY;
+            case "nan", "-nan" -> Double.NaN;
+            default -> LuaNumbers.parse(written);
+        };
         boolean isStrict = written.matches("-?(0|[1-9][0-9]*)(\\.[0-9]+)?([eE][+-]?[0-9]+)?");
         if (number == null || (!isStrict && !options.readsInvalid)) {
             return null;

@@ -36,6 +36,7 @@ final class JsonWriter {
         out.writeBytes(text.getBytes(StandardCharsets.US_ASCII));
     }
 
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     private void append(Object value) {
         run.step();
         if (value instanceof LuaString string) {

@@ -116,12 +116,11 @@ final class StringFormat {
         int digits = precision < 0 ? 6 : precision;
         boolean isNegative = number < 0 || (number == 0 && 1 / number < 0);
         double positive = Math.abs(number);
-        String text =
-                switch (conversion) {
-                    case 'f' -> LuaNumbers.fixed(positive, digits);
-                    case 'e', 'E' -> LuaNumbers.scientific(positive, digits);
-                    default -> LuaNumbers.general(positive, digits, has('#'));
-                };
+        String text = switch (conversion) {
+            case 'f' -> LuaNumbers.fixed(positive, digits);
+            case 'e', 'E' -> LuaNumbers.scientific(positive, digits);
+            default -> LuaNumbers.general(positive, digits, has('#'));
+        };
         boolean isUpper = conversion == 'E' || conversion == 'G';
         boolean isFinite = !Double.isNaN(number) && !Double.isInfinite(number);
         return signed(isNegative, isUpper ? text.toUpperCase(Locale.ROOT) : text, isFinite);
