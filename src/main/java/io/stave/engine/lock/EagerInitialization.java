@@ -30,7 +30,6 @@ public final class EagerInitialization {
             "io.stave.engine.events.JfrEvents",
             "io.stave.engine.format.hint.HintFormat",
             "io.stave.engine.format.segment.RecordKind",
-            "io.stave.engine.format.segment.RecordKind$1",
             "io.stave.engine.query.range.CursorReadAhead",
             "io.stave.engine.read.VersionedValue",
             "io.stave.engine.transaction.Backend$Memory",
