@@ -67,8 +67,8 @@ final class Writer implements Runnable {
             }
         } catch (StoreFailedException e) {
             run.stopped(e); // the in-flight operation stays open in the journal, since its outcome is unknown
-        } catch (InternalError e) {
-            run.error("writer", e); // thrown when reading a mapped page of a failed disk
+        } catch (StoreIOException | InternalError e) {
+            run.error("writer", e); // a read of a failed disk, which Java 17 may report late and untyped
         } catch (Exception | Error e) {
             run.violation("writer " + number + ' ' + e);
         }
