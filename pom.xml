@@ -460,7 +460,7 @@
                   </systemPropertyVariables>
                   <!-- Also under -Dproof, whatever their tags. -->
                   <groups>any() | none()</groups>
-                  <skipITs>${stave.chronicle.skip}</skipITs>
+                  <skip>${stave.chronicle.skip}</skip>
                   <!-- Unlike includes, this is not overridden by -Dit.test. -->
                   <test>ChronicleKeydirTest, OffHeapMapTest, KeydirContractTest, KeydirSwitchTest, FingerprintCollisionsTest,
                     KeydirCrashStatesTest</test>
@@ -476,7 +476,7 @@
                   <!-- It leaves a jar in the temporary directory. -->
                   <argLine>${stave.test.jit} "-Djava.io.tmpdir=${project.build.directory}"</argLine>
                   <reuseForks>false</reuseForks>
-                  <skipITs>${stave.lincheck.skip}</skipITs>
+                  <skip>${stave.lincheck.skip}</skip>
                   <test>*LincheckTest</test>
                 </configuration>
               </execution>
@@ -490,7 +490,7 @@
                   <argLine>${stave.test.jit} -XX:+DisableExplicitGC -XX:MaxDirectMemorySize=12m</argLine>
                   <forkCount>1</forkCount>
                   <reportsDirectory>${project.build.directory}/direct-memory-reports</reportsDirectory>
-                  <skipITs>${stave.direct.skip}</skipITs>
+                  <skip>${stave.direct.skip}</skip>
                   <test>KeySpaceTest, SnapshotGetTest, SnapshotConcurrencyTest, ChangesConcurrencyTest, BatchesTest,
                     AsyncWritesTest, RestoreTest, ReadOnlyStoreTest</test>
                 </configuration>
@@ -561,9 +561,6 @@
       <properties>
         <skipTests>true</skipTests>
         <skipITs>true</skipITs>
-        <stave.chronicle.skip>true</stave.chronicle.skip>
-        <stave.lincheck.skip>true</stave.lincheck.skip>
-        <stave.direct.skip>true</stave.direct.skip>
         <maven.javadoc.skip>true</maven.javadoc.skip>
       </properties>
     </profile>

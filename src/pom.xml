@@ -117,7 +117,7 @@
       <dependency>
         <groupId>net.openhft</groupId>
         <artifactId>chronicle-map</artifactId>
-        <!-- Maven Central lacks the dependencies of 2026.3. -->
+        <!-- The dependencies of 2026.3 did not resolve. -->
         <version>2026.1</version>
         <exclusions>
           <exclusion>
