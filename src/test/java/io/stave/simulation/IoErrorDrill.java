@@ -31,6 +31,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.agrona.CloseHelper;
 
@@ -52,6 +53,9 @@ final class IoErrorDrill {
 
     /** Whether the last attempt has met its error. */
     private boolean injected;
+
+    /** The calls up to the last error. The next attempt mostly repeats them, and finding their places is slow. */
+    private int knownCalls;
 
     private IoErrorDrill(Simulation run, Dice dice, SideStore side) {
         this.run = run;
@@ -90,12 +94,14 @@ final class IoErrorDrill {
     /** Returns whether the task has succeeded. */
     private boolean attempt(ProcessDirectory process, Task task) {
         injected = false;
+        AtomicInteger calls = new AtomicInteger();
         process.failsCall = () -> {
-            if (injected || !failedPlaces.add(place())) {
+            if (injected || calls.incrementAndGet() <= knownCalls || !failedPlaces.add(place())) {
                 return false;
             }
             run.log("fail the call at " + place());
             injected = true;
+            knownCalls = calls.get();
             return true;
         };
         try {
@@ -115,16 +121,24 @@ final class IoErrorDrill {
 
     private static List<String> place() {
         return StackWalker.getInstance()
-                .walk(frames -> frames.filter(frame -> frame.getClassName().matches("io[.]stave[.](?!simulation).*"))
+                .walk(frames -> frames.filter(frame -> isOfEngine(frame.getClassName()))
                         .limit(FRAMES)
                         .map(frame -> frame.getFileName() + ":" + frame.getLineNumber())
                         .toList());
     }
 
+    private static boolean isOfEngine(String className) {
+        return className.startsWith("io.stave.") && !className.startsWith("io.stave.simulation");
+    }
+
+    /** Ends with an attempt that has looked at all its calls, and found no new place. */
     private void repeat(Runnable trial) {
+        boolean done;
         do {
             trial.run();
-        } while (injected);
+            done = !injected && knownCalls == 0;
+            knownCalls = injected ? knownCalls : 0;
+        } while (!done);
     }
 
     private static void assertClosed(ProcessDirectory... processes) {

@@ -30,7 +30,10 @@ import java.util.stream.Stream;
 final class ScrubDrill implements StoreListener {
 
     private static final int KEYS = 100;
-    private static final Duration PERIOD = Duration.ofMinutes(10);
+    private static final Duration PERIOD = Duration.ofSeconds(100);
+
+    /** For the cases that need the minute between two saves to be a small part of it. Each second costs a tick. */
+    private static final Duration LONG_PERIOD = Duration.ofMinutes(10);
 
     private final Simulation run;
     private final Dice dice;
@@ -55,10 +58,9 @@ final class ScrubDrill implements StoreListener {
             side.putAll(300);
             IntStream.range(0, 3).forEach(key -> side.put(key, 2_000));
             side.close();
-            side.options = side.options.listener(drill).scrubPeriod(PERIOD);
+            side.options = side.options.listener(drill);
             side.settings = side.settings.withScrub(new ScrubSettings(0, dice.of(1 << 10, 16 << 10)));
             side.atOpen = process -> process.onRead = drill::read;
-            side.open();
             run.ledger.make(
                     Check.SCRUB,
                     run.inTurn(
@@ -92,6 +94,11 @@ final class ScrubDrill implements StoreListener {
         }
     }
 
+    private void open(Duration period) {
+        side.options = side.options.scrubPeriod(period);
+        side.open();
+    }
+
     /** A new process goes on where the last has stopped, or a minute earlier if that was killed. */
     private void pace() {
         List<String> files = Stream.of(".seg", ".blob")
@@ -99,8 +106,10 @@ final class ScrubDrill implements StoreListener {
                 .sorted()
                 .toList();
         boolean kills = run.either(dice);
+        Duration period = kills ? LONG_PERIOD : PERIOD.multipliedBy(2);
+        open(period);
         for (int quarter = 1; quarter <= 8; quarter++) {
-            run.idle(PERIOD.dividedBy(4).minusSeconds(2));
+            run.idle(period.dividedBy(4).minus(period.dividedBy(300)));
             assertEquals(
                     files.size() * quarter / 4.0,
                     visited.size(),
@@ -114,18 +123,22 @@ final class ScrubDrill implements StoreListener {
             }
         }
         assertEquals(files, visited.stream().distinct().toList());
-        assertTrue(side.store().health().scrubAge().compareTo(PERIOD.plusMinutes(1)) < 0);
+        assertTrue(side.store().health().scrubAge().compareTo(period.plus(period.dividedBy(10))) < 0);
     }
 
-    /** A sector that fails again and again is damage. A disk that fails all reads for a while is not. */
+    /** A sector that fails three times, a minute apart, is damage. A disk that fails all reads for a while is not. */
     private void failReads() {
+        open(PERIOD);
         side.files.failFrom(1, Fault.EIO.on(Fault.Call.READ));
-        run.idle(Duration.ofMinutes(6));
+        run.idle(Duration.ofSeconds(230));
         side.files.heal();
         String name = side.newest(20).file();
         side.process().badSectors.put(name, 0);
+        visited.clear();
+        run.scheduler.await(() -> visited.contains(name));
+        run.idle(Duration.ofSeconds(110));
         assertEquals(List.of(), heard);
-        run.idle(PERIOD.plusMinutes(4));
+        run.idle(Duration.ofSeconds(50));
         assertEquals(List.of(name), heard);
         assertEquals(
                 side.newest(2).blob(), visited.stream().max(String::compareTo).orElseThrow(), "the scrub is stuck");
@@ -133,8 +146,9 @@ final class ScrubDrill implements StoreListener {
 
     /** It reports a file that is missing, unless the store has deleted it, and reports it after a crash too. */
     private void changeFiles() {
+        open(PERIOD);
         run.idle(Duration.ofSeconds(5));
-        String missing = dice.of(side.newest(50).file(), side.newest(1).blob());
+        String missing = run.either(dice) ? side.newest(50).file() : side.newest(1).blob();
         side.process().refusesToCreate = name -> name.endsWith(".seg.tmp"); // or it would be restored
         side.put(0, 10);
         side.store().setExpiry(side.keys.key(2), Instant.ofEpochMilli(run.millis() + 1_000));
@@ -162,7 +176,7 @@ final class ScrubDrill implements StoreListener {
     private void mendDeadDamage() {
         boolean automatic = run.either(dice);
         side.options = side.options.mergePolicy(automatic ? PolicyDrill.LAX : MergePolicy.manual());
-        side.reopen();
+        open(LONG_PERIOD);
         side.drop(90, 91);
         for (boolean drops : List.of(false, true)) {
             side.putBatch(10, 20, 50);
@@ -193,6 +207,7 @@ final class ScrubDrill implements StoreListener {
 
     /** A close saves the exact position, so short processes read no more than a long one. */
     private void restartOften() {
+        open(PERIOD);
         run.idle(PERIOD);
         int ofOnePass = reads;
         for (int i = 0; i < 20; i++) {
@@ -204,9 +219,10 @@ final class ScrubDrill implements StoreListener {
 
     /** After a long pause it finishes the pass at 1 MiB per second. Opening a file counts as 16 KiB. */
     private void catchUp() {
+        open(LONG_PERIOD);
         run.idle(Duration.ofSeconds(5));
         side.close();
-        run.scheduler.shiftClock(PERIOD.minusSeconds(30).toMillis());
+        run.scheduler.shiftClock(LONG_PERIOD.minusSeconds(30).toMillis());
         List<Long> times = new ArrayList<>();
         side.atOpen = process -> process.onOpen = name -> {
             if (isScrubbing(name)) {
@@ -222,6 +238,7 @@ final class ScrubDrill implements StoreListener {
 
     /** It does not read again what it has found damaged, and a blob that is replaced during a pass is not missing. */
     private void skipKnown() {
+        open(PERIOD);
         Stored victim = side.newest(20);
         String blob = side.newest(1).blob();
         side.files.damage(victim.file(), Arrays.copyOf(Disks.read(side.files, victim.file()), victim.end()));
@@ -238,26 +255,25 @@ final class ScrubDrill implements StoreListener {
 
     /** After a kill it repeats at most a minute, even of one long file. */
     private void resumeInsideAFile() {
-        side.close();
         side.files = new SimulatedDirectory();
-        side.options = side.options.segmentLength(1 << 20).scrubPeriod(Duration.ZERO);
+        side.options = side.options.segmentLength(1 << 20);
         side.settings = side.settings.withScrub(new ScrubSettings(0, 4 << 10));
-        side.open();
+        open(Duration.ZERO);
         IntStream.range(0, 5).forEach(round -> side.putAll(400));
-        side.options = side.options.scrubPeriod(PERIOD);
-        side.reopen();
+        side.close();
+        open(LONG_PERIOD);
         reads = 0;
-        run.idle(PERIOD.minusSeconds(5));
+        run.idle(LONG_PERIOD.minusSeconds(5));
         int ofOnePass = reads;
-        run.idle(PERIOD.dividedBy(2));
+        run.idle(LONG_PERIOD.dividedBy(2));
         side.kill();
         side.open();
-        run.idle(PERIOD.dividedBy(2));
+        run.idle(LONG_PERIOD.dividedBy(2));
         assertEquals(2.05 * ofOnePass, reads, 0.15 * ofOnePass);
 
         run.idle(Duration.ofMinutes(2));
         side.close();
-        run.scheduler.shiftClock(PERIOD.toMillis());
+        run.scheduler.shiftClock(LONG_PERIOD.toMillis());
         reads = 0;
         side.open();
         run.idle(Duration.ofSeconds(4));
@@ -266,13 +282,12 @@ final class ScrubDrill implements StoreListener {
 
     /** Merges pass over a segment that is marked as damaged, and come back to it when it turns out to be intact. */
     private void convertOnceIntact() {
-        side.close();
         Set<Long> all = Disks.manifest(side.files).segments().stream()
                 .map(ListedSegment::id)
                 .collect(Collectors.toSet());
         Disks.editManifest(side.files, manifest -> manifest.withDamage(all, List.of()));
         side.options = side.options.mergePolicy(PolicyDrill.LAX).compression(Compression.ZSTD);
-        side.open();
+        open(LONG_PERIOD);
         run.idle(Duration.ofMinutes(1));
         assertTrue(Disks.manifest(side.files).segments().stream()
                 .allMatch(segment -> segment.compression().isCompressed()));
