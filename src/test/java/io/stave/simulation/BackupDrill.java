@@ -77,18 +77,23 @@ final class BackupDrill {
     }
 
     static SimulatedDirectory backUpAndRestore(Simulation run, ProcessDirectory process, SimulatedTree backups) {
-        run.log("back up the drill's store");
         SimulatedDirectory restored = new SimulatedDirectory();
+        backUpAndRestore(run, process, backups, run.host.access(restored));
+        return restored;
+    }
+
+    static void backUpAndRestore(
+            Simulation run, ProcessDirectory process, SimulatedTree backups, ProcessDirectory into) {
+        run.log("back up the drill's store");
         try (Repository repository = Repository.open(new DirectoryTarget(backups.access(process)), "backups", true)) {
             String id = StoreBackup.create(
                             repository, RunningStore.of(process), Duration.ZERO, (done, total) -> {}, run::log)
                     .id();
             assertEquals(Map.of(), BackupVerifier.run(repository, List.of(id), (done, total) -> {}));
-            StoreRestore.run(repository, repository.read(id), run.host.access(restored), (done, total) -> {});
+            StoreRestore.run(repository, repository.read(id), into, (done, total) -> {});
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
         assertEquals(List.of(), process.held());
-        return restored;
     }
 }

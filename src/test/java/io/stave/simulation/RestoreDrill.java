@@ -20,9 +20,11 @@ import io.stave.engine.backup.SimulatedRestore;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.repair.SimulatedRepair;
+import io.stave.simulation.DamagedFiles.Stored;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
@@ -37,6 +39,7 @@ final class RestoreDrill {
     private final Dice dice;
     private final SideStore side;
     private final SimulatedTree backups = new SimulatedTree();
+    private final List<String> warnings = new ArrayList<>();
 
     private RestoreDrill(Simulation run, Dice dice, SideStore side) {
         this.run = run;
@@ -58,6 +61,7 @@ final class RestoreDrill {
                             drill::interrupt,
                             drill::loseFile,
                             drill::reportDamage,
+                            drill::warnOperator,
                             drill::refuseStore));
         }
     }
@@ -72,7 +76,7 @@ final class RestoreDrill {
         try (Repository repository = repository()) {
             CheckpointView.Source source =
                     outside ? RunningStore.of(process) : ((CheckpointView.OpenStore) side.store()).views();
-            return StoreBackup.create(repository, source, Duration.ZERO, progress, run::log)
+            return StoreBackup.create(repository, source, Duration.ZERO, progress, warnings::add)
                     .id();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -217,6 +221,22 @@ final class RestoreDrill {
         assertEquals(List.of(), process.held());
         side.open();
         side.check();
+    }
+
+    /** A backup warns of damage that the store knows in files that it need not read, and of a repair with losses. */
+    private void warnOperator() {
+        side.seal();
+        backUp(false, QUIET);
+        Stored victim = side.newest(5);
+        victim.damageIn(side.files);
+        assertThrows(CorruptionException.class, () -> side.read(side.store(), 5));
+        run.idle(Duration.ofSeconds(3));
+        assertRestores(backUp(run.either(dice), QUIET), side.versions);
+        assertTrue(warnings.toString().contains("has damage in " + victim.file()), warnings::toString);
+        side.close();
+        new Repairer(run, side).repair(side.files);
+        backUp(true, QUIET);
+        assertTrue(warnings.toString().contains("a repair has lost records"), warnings::toString);
     }
 
     /** The store learns of the damage that its own backup has found. */
