@@ -43,7 +43,8 @@ final class AccountingDrill {
                             drill::merges,
                             drill::drops,
                             drill::dropOnFullDisk,
-                            drill::otherCommits));
+                            drill::otherCommits,
+                            drill::ownFiles));
         }
     }
 
@@ -68,6 +69,22 @@ final class AccountingDrill {
         long before = spare();
         side.reopen();
         assertEquals(spare(), before, 700, "spare bytes");
+    }
+
+    /** The size limit does not count the application's files in the directory, whatever their names end with. */
+    private void ownFiles() {
+        side.files.capacity(Configuration.LARGE_VOLUME);
+        side.atOpen = process -> {};
+        side.options = side.options.maxDiskBytes(Configuration.LIMIT);
+        side.open();
+        side.put(0, 1);
+        side.reopen();
+        long before = spare();
+        side.close();
+        side.files.damage("notes.txt", new byte[100_000]);
+        side.files.damage("export.tmp", new byte[100_000]);
+        side.open();
+        assertEquals(before, spare(), 20_000, "spare bytes");
     }
 
     /** A merge returns all that it has reserved, also if it fails. */

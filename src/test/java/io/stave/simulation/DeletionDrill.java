@@ -57,7 +57,8 @@ final class DeletionDrill {
                             drill::lackSpace,
                             drill::atSizeLimit,
                             drill::failRestores,
-                            drill::crashDuringRestore));
+                            drill::crashDuringRestore,
+                            drill::loseBeforeCheckpoint));
         }
     }
 
@@ -140,6 +141,8 @@ final class DeletionDrill {
         if (run.either(dice)) {
             side.reopen();
             delete(List.of(ManifestFile.NAME));
+            run.idle(CHECK);
+            run.assertWarned("deleted or replaced the MANIFEST");
         } else {
             side.putBatch(0, 12, 200);
             side.put(0, side.value(10), SideStore.SYNC);
@@ -217,12 +220,16 @@ final class DeletionDrill {
             assertArrayEquals(other, Disks.read(side.files.subdirectory(StoreFiles.QUARANTINE), segment));
             byte[] restored = Disks.read(side.files, segment);
             assertArrayEquals(Arrays.copyOf(own, restored.length), restored);
+            run.assertWarned("has replaced " + segment);
+            run.assertWarned("The other file is in quarantine/");
         }
     }
 
     /** Health warns until there is room for the copies. Reads then use them, which frees the deleted files. */
     private void lackSpace() {
         fill();
+        side.putAll(500);
+        side.seal();
         try (Snapshot snapshot = side.store().snapshot()) {
             List<String> segments = delete(Disks.list(side.files, ".seg").stream()
                     .filter(name -> Disks.isSealed(side.files, name))
@@ -234,6 +241,7 @@ final class DeletionDrill {
             assertTrue(
                     health().contains("Do not stop this process") && health().contains("its copy needs"), this::health);
             assertTrue(health().contains(segments.get(0) + ", " + segments.get(1)), this::health);
+            assertTrue(health().contains(segments.get(9) + " and " + (segments.size() - 10) + " more"), this::health);
             assertEquals(0, attempts.get(), "copies that cannot fit");
             side.files.capacity(Configuration.LARGE_VOLUME);
             run.idle(CHECK.multipliedBy(2));
@@ -267,7 +275,7 @@ final class DeletionDrill {
         String segment = deleteSegmentOf(0);
         run.idle(Duration.ofSeconds(45));
         assertTrue(health().contains("Do not stop this process") && health().contains(segment), this::health);
-        assertFalse(health().contains("are damaged"), this::health);
+        assertFalse(health().contains("are damaged") || health().contains(segment + " and "), this::health);
         String refusal =
                 assertThrows(CorruptionException.class, side::checkpoint).getMessage();
         assertTrue(refusal.contains("Do not stop this process"), refusal);
@@ -283,6 +291,15 @@ final class DeletionDrill {
             assertEquals(List.of(), side.store().health().problems());
             assertDurable();
         }
+    }
+
+    /** A deleted segment of the log is restored before it is sealed, so a checkpoint has all its records. */
+    private void loseBeforeCheckpoint() {
+        side.open();
+        side.putBatch(0, 5, 100);
+        deleteSegmentOf(0);
+        side.assertHolds(side.checkpoint(), side.versions);
+        assertDurable();
     }
 
     /** A power cut leaves the whole segment or none of it. */

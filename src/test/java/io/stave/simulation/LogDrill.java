@@ -69,7 +69,8 @@ final class LogDrill implements StoreListener {
                             drill::failSeals,
                             drill::useUpVersions,
                             drill::failBackgroundFsync,
-                            drill::overwriteFewKeys));
+                            drill::overwriteFewKeys,
+                            drill::replaceAbsentKey));
         }
     }
 
@@ -174,10 +175,14 @@ final class LogDrill implements StoreListener {
             assertTrue(fsyncs <= 5, () -> fsyncs + " fsyncs");
         }
         fsyncs = 0;
+        long counted = side.stats().commits().forces();
         store.sync();
         run.idle(Duration.ofSeconds(10));
         store.sync();
         assertTrue(fsyncs <= 1, "an idle log is synced again");
+        Stats.Commits commits = side.stats().commits();
+        assertEquals(counted + fsyncs, commits.forces());
+        assertTrue(commits.forceNanos().max() < Duration.ofSeconds(1).toNanos(), commits::toString);
         awaitChange(store);
     }
 
@@ -266,6 +271,8 @@ final class LogDrill implements StoreListener {
 
     /** More are reserved well in advance, so that no crash lets a version be used twice (I3). */
     private void useUpVersions() {
+        openWithLongSegments();
+        side.kill(); // which skips millions of versions
         Stave store = openWithLongSegments();
         long last = side.put(0, 10);
         StoreInternals.reserveVersionsUpTo(store, last + (3 << 20));
@@ -339,5 +346,20 @@ final class LogDrill implements StoreListener {
         side.seal();
         int length = Disks.read(side.files, DamagedFiles.hint(side.newest(0).file())).length;
         assertTrue(length < 600, () -> length + " bytes");
+    }
+
+    /** A hint has one entry for a key that has expired, or was dropped, between two puts. */
+    private void replaceAbsentKey() {
+        boolean expires = run.either(dice);
+        openWithLongSegments();
+        side.drop(5, 6); // the first one starts a segment
+        side.put(0, side.value(10), WriteOptions.defaults().timeToLive(Duration.ofSeconds(expires ? 1 : 1_000)));
+        if (!expires) {
+            side.drop(0, 1);
+        }
+        run.idle(Duration.ofSeconds(10));
+        side.put(0, 10);
+        side.seal();
+        assertEquals(1, hintEntries(DamagedFiles.hint(side.newest(0).file())));
     }
 }

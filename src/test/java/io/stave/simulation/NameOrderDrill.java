@@ -101,7 +101,7 @@ final class NameOrderDrill {
         return manifest.segments().stream().mapToLong(ListedSegment::id).max().orElseThrow();
     }
 
-    /** A segment precedes the MANIFEST that lists it, and the epoch of an open precedes the first blob that names it. */
+    /** A segment precedes the MANIFEST that lists it, and the epoch of an open precedes its first blob. */
     private void addFiles() {
         int start = side.files.operations();
         side.put(0, 10);

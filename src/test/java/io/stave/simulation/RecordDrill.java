@@ -99,8 +99,9 @@ final class RecordDrill {
             rewrite(stored, record -> {
                 int moved = number % 2; // bytes of the value that become a part of the key
                 int valueLength = RecordFormat.valueLength(record, 0) - moved;
+                int flags = RecordFormat.flags(record, 0);
                 RecordFormat.putHeader(
-                        record, 0, RecordKind.PUT, RecordFormat.EXPIRY, stored.sequence(), key.length + moved, valueLength);
+                        record, 0, RecordKind.PUT, flags, stored.sequence(), key.length + moved, valueLength);
                 record.put(RecordFormat.keyPosition(record, 0), (byte) ~key[0]);
                 int mask = RecordFormat.mask(Disks.manifest(side.files).storeId(), stored.segmentId(), offset);
                 RecordFormat.writeChecksum(record, 0, record.limit(), mask);

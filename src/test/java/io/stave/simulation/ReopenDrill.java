@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -214,7 +215,9 @@ final class ReopenDrill {
         side.files.flip(hint, FileHeader.LENGTH + 10);
         byte[] damaged = Disks.read(side.files, hint);
         side.open();
-        run.idle(Duration.ofNanos(usual.hintCheckNanos()).plusSeconds(10));
+        run.idle(Duration.ofNanos(usual.hintCheckNanos()).minusSeconds(20));
+        assertArrayEquals(damaged, Disks.read(side.files, hint), "the hints are verified early");
+        run.idle(Duration.ofSeconds(30));
         assertFalse(Arrays.equals(damaged, Disks.read(side.files, hint)), "a damaged hint stays");
     }
 }
