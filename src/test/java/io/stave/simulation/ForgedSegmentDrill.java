@@ -2,6 +2,7 @@ package io.stave.simulation;
 
 import static io.stave.simulation.SideStore.SYNC;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -127,6 +128,7 @@ final class ForgedSegmentDrill {
     private void assertRepairRefuses() {
         String message = new Repairer(run, side).refusal(side.files);
         assertTrue(message.contains("another copy") && message.contains("Move that file out"), message);
+        assertFalse(message.contains("If it is the MANIFEST"), "the hint shows that the MANIFEST belongs here");
         ListedSegment listed = Disks.manifest(side.files)
                 .segment(SegmentNames.parse(name).orElseThrow())
                 .orElseThrow();

@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static io.stave.simulation.Repairer.unconfirmed;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -10,7 +11,6 @@ import io.stave.StoreIOException;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.repair.Copy;
 import io.stave.engine.repair.Damage;
-import io.stave.engine.repair.KeyRecord;
 import io.stave.engine.repair.RepairPlan;
 import io.stave.simulation.DamagedFiles.Stored;
 import java.io.UncheckedIOException;
@@ -62,10 +62,6 @@ final class GapDrill {
                             drill::interruptedRebuild,
                             drill::passingDamage));
         }
-    }
-
-    private static List<Long> unconfirmed(RepairPlan plan) {
-        return plan.unconfirmed().stream().map(KeyRecord::version).sorted().toList();
     }
 
     /** A segment of the log has had all versions of its range, so what a backup has of them is certain. */

@@ -18,8 +18,8 @@ import io.stave.engine.io.FileHeader;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.keydir.SavedTable;
-import io.stave.engine.repair.Damage;
 import io.stave.engine.repair.ImageInspection;
+import io.stave.engine.repair.Repair;
 import io.stave.engine.repair.RepairPlan;
 import io.stave.simulation.DamagedFiles.Stored;
 import java.io.IOException;
@@ -31,7 +31,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -69,7 +68,9 @@ final class InspectionDrill {
                             drill::recordChecks,
                             drill::view,
                             drill::versionOfView,
-                            drill::dryRunOfPassingDamage));
+                            drill::dryRunOfPassingDamage,
+                            drill::dryRunOfPassingBlobOrTable,
+                            drill::deadDamage));
         }
     }
 
@@ -107,11 +108,7 @@ final class InspectionDrill {
                 side.copyWithout(DamagedFiles.hint(side.newest(0).file()));
         assertTrue(repairer.dryRun(files).isEmpty());
         side.newest(run.either(dice) ? 0 : 2).damageIn(files);
-        RepairPlan foreseen = repairer.dryRun(files);
-        Function<Damage, List<?>> essence = damage -> List.of(damage.segment(), damage.reason(), damage.lost());
-        assertEquals(
-                repairer.repair(files).damages().stream().map(essence).toList(),
-                foreseen.damages().stream().map(essence).toList());
+        repairer.repairAsForeseen(files);
     }
 
     /** The writer merges its active segment just before that is read, which says nothing about the tables. */
@@ -362,5 +359,50 @@ final class InspectionDrill {
         };
         assertTrue(new Repairer(run, side).dryRun(process).isEmpty());
         assertTrue(opens[0] > 2 * perInspection);
+    }
+
+    /** The same holds for a blob and for a table of the keydir image, which a writer replaces at any time. */
+    private void dryRunOfPassingBlobOrTable() {
+        openWithImage();
+        side.close();
+        SimulatedDirectory reference = side.copy();
+        reference.flip(DamagedFiles.hint(side.newest(0).file()), 100);
+        ProcessDirectory counted = run.host.access(reference);
+        int[] opens = {0};
+        counted.onOpen = opened -> opens[0] += opened.equals("MANIFEST") ? 1 : 0;
+        assertFalse(repairer.dryRun(counted).isEmpty());
+        for (String name : List.of(side.newest(0).blob(), Disks.list(side.files, ".table").get(0))) {
+            SimulatedDirectory files = side.copy();
+            files.flip(name, 10);
+            ProcessDirectory process = run.host.access(files);
+            AtomicInteger left = new AtomicInteger(opens[0] / 2); // until the end of the first inspection
+            process.onOpen = opened -> {
+                if (opened.equals("MANIFEST") && left.decrementAndGet() == 0) {
+                    files.flip(name, 10);
+                }
+            };
+            assertTrue(repairer.dryRun(process).isEmpty(), name);
+        }
+    }
+
+    /** A backup may go on despite damage only if a hint shows that no live record is in it. */
+    private void deadDamage() {
+        side.open();
+        side.putAll(300);
+        Stored dead = side.newest(0);
+        side.put(0, 10);
+        side.close();
+        Stored live = side.newest(15);
+        SimulatedDirectory files = side.copy();
+        Stream.of(dead, live).forEach(record -> record.damageIn(files));
+        Set<String> names = Set.copyOf(Disks.list(files, ".seg"));
+        try {
+            assertEquals(Set.of(dead.file()), Repair.withOnlyDeadDamage(files, names));
+            assertEquals(Set.of(), Repair.withOnlyDeadDamage(side.files, names), "no damage is located");
+            Disks.delete(files, DamagedFiles.hint(dead.file()));
+            assertEquals(Set.of(), Repair.withOnlyDeadDamage(files, names));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 }

@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static io.stave.simulation.SideStore.SYNC;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -49,6 +50,7 @@ final class LostDropDrill {
                 drill.losePuts(hasManifest);
                 drill.loseControlRecords(hasManifest);
                 drill.loseTombstones(hasManifest);
+                drill.loseEnds(hasManifest);
             });
         }
     }
@@ -99,5 +101,29 @@ final class LostDropDrill {
     /** The drop has ended, but its record is still there to hide the keys again. */
     private void loseTombstones(boolean hasManifest) {
         repairer.assertRepaired(check(true, first(RecordKind.TOMBSTONE), hasManifest, false, true), side.versions);
+    }
+
+    /** Any number of bytes may have followed the lost end of a segment, unless the MANIFEST has its length. */
+    private void loseEnds(boolean hasManifest) {
+        side.open();
+        try (Snapshot unused = side.store().snapshot()) {
+            side.drop(DROPPED, 2 * DROPPED);
+            side.put(OLD_KEY, side.value(10), SYNC);
+            run.idle(Duration.ofSeconds(2));
+            side.seal();
+            side.put(NEW_KEY, side.value(10), SYNC);
+            side.kill();
+        }
+        List<Stored> records =
+                DamagedFiles.parse(side, side.files, side.newest(OLD_KEY).file());
+        Stored marker = records.get(records.size() - 1);
+        assertEquals(RecordKind.SYNC_MARKER, marker.kind());
+        check(!hasManifest, marker, hasManifest, false, true);
+        if (hasManifest) {
+            check(true, side.newest(NEW_KEY), true, false, false);
+            records.stream() // the MANIFEST lists this drop, which accounts for the lost bytes
+                    .filter(record -> record.kind() == RecordKind.DROP)
+                    .forEach(drop -> check(false, drop, true, false, true));
+        }
     }
 }

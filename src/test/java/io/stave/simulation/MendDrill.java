@@ -1,5 +1,6 @@
 package io.stave.simulation;
 
+import static io.stave.simulation.Repairer.unconfirmed;
 import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -9,7 +10,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.engine.io.FileHeader;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.repair.Copy;
-import io.stave.engine.repair.KeyRecord;
 import io.stave.engine.repair.Rebuild;
 import io.stave.engine.repair.RepairPlan;
 import io.stave.simulation.DamagedFiles.Stored;
@@ -74,10 +74,6 @@ final class MendDrill {
         }
         run.log("damage a copy " + (withManifest ? "with" : "without") + " its MANIFEST");
         return files;
-    }
-
-    private static List<Long> unconfirmed(RepairPlan plan) {
-        return plan.unconfirmed().stream().map(KeyRecord::version).sorted().toList();
     }
 
     /** A file that a backup has too gets its very bytes back, even if that copy is damaged elsewhere. */

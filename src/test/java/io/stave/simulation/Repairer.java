@@ -11,18 +11,25 @@ import io.stave.Stave;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.repair.Damage;
 import io.stave.engine.repair.Generation;
+import io.stave.engine.repair.KeyRecord;
 import io.stave.engine.repair.RepairPlan;
 import io.stave.engine.repair.SimulatedRepair;
 import io.stave.engine.segments.MergedFile;
+import io.stave.simulation.DamagedFiles.Stored;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Repairs the files of a drill without interruptions, and checks what holds after any repair. */
 record Repairer(Simulation run, SideStore side) {
@@ -33,8 +40,9 @@ record Repairer(Simulation run, SideStore side) {
     }
 
     RepairPlan repair(ProcessDirectory process, SimulatedDirectory files, SimulatedDirectory... backups) {
+        List<ProcessDirectory> sources = Stream.of(backups).map(run.host::access).toList();
         List<Generation> generations = IntStream.range(0, backups.length)
-                .mapToObj(i -> new Generation("backup " + i, run.host.access(backups[i])))
+                .mapToObj(i -> new Generation("backup " + i, sources.get(i)))
                 .toList();
         try {
             RepairPlan plan = SimulatedRepair.run(
@@ -43,8 +51,8 @@ record Repairer(Simulation run, SideStore side) {
                         run.repairs.record(planned);
                     });
             assertEquals(List.of(), process.held());
-            plan.damages().forEach(damage -> assertFalse(damage.reason().isBlank(), damage::toString));
-            assertTrue(plan.rebuild() == null || !plan.rebuild().reason().isBlank());
+            sources.forEach(source -> assertEquals(List.of(), source.held(), "files of a backup"));
+            assertExplains(plan);
             for (ListedSegment segment : Disks.manifest(files).segments()) {
                 assertTrue(
                         !segment.isSealed() || files.has(HintFile.name(segment.id())), () -> segment + " has no hint");
@@ -56,6 +64,43 @@ record Repairer(Simulation run, SideStore side) {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** Each entry has a reason, and each warning a cause. */
+    private static void assertExplains(RepairPlan plan) {
+        for (Damage damage : plan.damages()) {
+            assertFalse(damage.reason().isBlank(), damage::toString);
+            assertTrue(damage.backup() == null || damage.kept() > 0, damage::toString);
+        }
+        if (plan.rebuild() != null) {
+            assertFalse(plan.rebuild().reason().isBlank());
+            String warnings = plan.rebuild().warnings().toString();
+            boolean cut = plan.damages().stream().anyMatch(damage -> damage.cut() != null);
+            assertEquals(cut, warnings.contains("torn tail"), warnings);
+            assertEquals(!plan.mayHaveHeldDrops().isEmpty(), warnings.contains("may have held a drop"), warnings);
+        }
+    }
+
+    /** Repairs without backups, and checks that a dry run has reported the same. */
+    RepairPlan repairAsForeseen(SimulatedDirectory files) {
+        RepairPlan foreseen = dryRun(files);
+        RepairPlan plan = repair(files);
+        assertEquals(summary(plan), summary(foreseen), "the dry run");
+        return plan;
+    }
+
+    /** The versions of the values that may have been deleted. */
+    static List<Long> unconfirmed(RepairPlan plan) {
+        return plan.unconfirmed().stream().map(KeyRecord::version).sorted().toList();
+    }
+
+    private static List<?> summary(RepairPlan plan) {
+        return List.of(
+                plan.damages().stream()
+                        .map(damage -> List.of(damage.segment(), damage.reason(), damage.lost(), damage.kept()))
+                        .collect(Collectors.toSet()),
+                unconfirmed(plan),
+                plan.losses().versions());
     }
 
     private static List<Long> ids(Manifest manifest) {
@@ -89,6 +134,11 @@ record Repairer(Simulation run, SideStore side) {
     void assertRepaired(SimulatedDirectory files, long[] versions) {
         SimulatedDirectory durable = files.afterCrash(CrashState.syncedOnly());
         assertTrue(dryRun(durable).isEmpty(), "a second repair has work");
+        List<Long> sequences = side.records(durable).stream()
+                .filter(record -> record.kind().scope() == RecordKind.Scope.KEY)
+                .map(Stored::sequence)
+                .toList();
+        assertEquals(Set.copyOf(sequences).size(), sequences.size(), "a record is stored twice (I3)");
         try (Stave store = side.open(durable)) {
             side.assertHolds(store, versions);
         }

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Compression;
 import io.stave.CorruptionException;
+import io.stave.Stave;
 import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
@@ -21,6 +22,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** A salvage makes a store of what is intact in a backup, reports the rest first, and refuses what is no backup. */
@@ -52,8 +55,10 @@ final class SalvageDrill implements SalvagedRestore.Progress {
             side.seal();
             SimulatedDirectory backup = side.checkpoint();
             run.ledger.make(Check.MENDED, () -> {
+                drill.intactSegments(backup);
                 drill.badSector(backup);
                 drill.withLaterBackup(backup);
+                drill.withOlderBackup(backup);
                 drill.refuse(backup);
                 drill.loseDictionary();
             });
@@ -81,11 +86,19 @@ final class SalvageDrill implements SalvagedRestore.Progress {
                 all.add(new Generation("one from before a restore", run.host.access(other), "another series"));
             }
         }
+        return salvage(source, all);
+    }
+
+    private RepairPlan salvage(Generation source, List<Generation> all) {
         target = new SimulatedDirectory();
+        ProcessDirectory process = run.host.access(target);
+        List<SimulatedDirectory> states = new ArrayList<>();
+        process.onNameChange = () -> states.add(InterruptedRepairDrill.afterLastChangeOnly(target));
         done.clear();
         announced = false;
         try {
-            RepairPlan plan = SalvagedRestore.run(source, all, run.host.access(target), this);
+            RepairPlan plan = SalvagedRestore.run(source, all, process, this);
+            states.stream().filter(state -> state.has("MANIFEST")).forEach(this::assertComplete);
             assertTrue(announced && done.get(done.size() - 1) == 0 && done.get(0) == done.size() - 1, done::toString);
             assertEquals(
                     List.of(),
@@ -98,8 +111,44 @@ final class SalvageDrill implements SalvagedRestore.Progress {
         }
     }
 
+    /** What a power cut leaves has a MANIFEST only together with all segments of the result. */
+    private void assertComplete(SimulatedDirectory state) {
+        assertEquals(Disks.manifest(target).segments(), Disks.manifest(state).segments());
+        assertTrue(Disks.list(state, ".seg").containsAll(Disks.list(target, ".seg")));
+    }
+
     private void assertSalvaged(long[] versions) {
         new Repairer(run, side).assertRepaired(target, versions);
+    }
+
+    /** An intact backup is restored as it is. A damaged blob is kept in the quarantine. */
+    private void intactSegments(SimulatedDirectory backup) {
+        assertTrue(salvage(run.host.access(backup)).isEmpty());
+        assertSalvaged(side.versions);
+        String blob = side.newest(0).blob();
+        SimulatedDirectory damaged = Disks.copy(backup);
+        damaged.flip(blob, BLOB_LENGTH);
+        assertEquals(
+                Set.of(side.versions[0]),
+                salvage(run.host.access(damaged)).losses().versions());
+        assertTrue(target.subdirectory("quarantine").has(blob));
+    }
+
+    /** For a source without a MANIFEST, only an older backup of the same series supplies what no hint names. */
+    private void withOlderBackup(SimulatedDirectory older) {
+        side.put(1, 10);
+        side.store().merge();
+        SimulatedDirectory damaged = side.checkpoint();
+        Stored victim = side.newest(5);
+        victim.damageIn(damaged);
+        Disks.delete(damaged, "MANIFEST", DamagedFiles.hint(victim.file()));
+        Generation source = new Generation("the source", run.host.access(damaged), "series");
+        for (String series : List.of("series", "another series")) {
+            salvage(source, List.of(source, new Generation("an older one", run.host.access(older), series)));
+            try (Stave store = side.open(target)) {
+                assertEquals(series.equals("series") ? side.versions[5] : 0, side.read(store, 5));
+            }
+        }
     }
 
     /** It costs only the records that touch it. */
@@ -171,7 +220,8 @@ final class SalvageDrill implements SalvagedRestore.Progress {
                     damaged.flip(name, copies.get(copy).end() - 1);
                 }
             }
-            Damage damage = salvage(run.host.access(damaged)).damages().get(0);
+            RepairPlan plan = salvage(run.host.access(damaged));
+            Damage damage = plan.damages().get(0);
             assertTrue(
                     damage.reason()
                             .startsWith(List.of("the first copy", "the second copy", "both copies")
@@ -181,6 +231,13 @@ final class SalvageDrill implements SalvagedRestore.Progress {
             if (lost < 3) {
                 assertEquals(List.of(), damage.lost());
                 assertSalvaged(side.versions);
+            } else {
+                assertEquals(
+                        DamagedFiles.parse(side, backup, name).stream()
+                                .filter(Stored::compressed)
+                                .map(Stored::sequence)
+                                .collect(Collectors.toSet()),
+                        plan.losses().versions());
             }
         }
     }

@@ -50,7 +50,8 @@ final class SpareDrill {
                             drill::expiredPut,
                             drill::droppedPuts,
                             drill::inputOfFork,
-                            drill::obsoleteFiles));
+                            drill::obsoleteFiles,
+                            drill::spareAndBackup));
         }
     }
 
@@ -75,7 +76,7 @@ final class SpareDrill {
         Disks.copy(before, files, input);
         Stored victim = side.newest(7);
         victim.damageIn(files);
-        RepairPlan plan = repairer.repair(files);
+        RepairPlan plan = repairer.repairAsForeseen(files);
         assertFalse(plan.hasLosses(), plan::toString);
         assertEquals(
                 List.of(victim.file(), input),
@@ -99,7 +100,7 @@ final class SpareDrill {
         Disks.deleteIf(!complete, before, later);
         Disks.addData(before, files);
         files.damage(output, new byte[0]);
-        RepairPlan plan = repairer.repair(files);
+        RepairPlan plan = repairer.repairAsForeseen(files);
         assertEquals(complete, plan.unconfirmed().isEmpty(), plan::toString);
         assertEquals(0, plan.losses().keys(), "a put is taken without its blob");
         try (Stave store = side.open(files)) {
@@ -204,5 +205,31 @@ final class SpareDrill {
         assertEquals(List.of(), plan.damages());
         assertTrue(plan.rebuild().leftovers().containsAll(obsolete), plan::toString);
         repairer.assertRepaired(files, side.versions);
+    }
+
+    /** A value from a spare stays unconfirmed if a backup supplies another one. */
+    private void spareAndBackup() {
+        side.seal();
+        side.delete(5);
+        String later = side.records(side.files).stream()
+                .map(Stored::file)
+                .max(String::compareTo)
+                .orElseThrow();
+        SimulatedDirectory before = merge();
+        String output = side.newest(7).file();
+        side.open();
+        side.put(8, 10);
+        SimulatedDirectory backup = side.checkpoint();
+        side.mergeSegmentsOf(8);
+        side.close();
+        Disks.delete(backup, output);
+        Disks.delete(before, later);
+        SimulatedDirectory files = side.copyWithout(DamagedFiles.hint(output));
+        Disks.addData(before, files);
+        files.damage(output, new byte[0]);
+        side.newest(8).damageIn(files);
+        RepairPlan plan = repairer.repair(files, backup);
+        assertEquals(0, plan.losses().keys());
+        assertTrue(Repairer.unconfirmed(plan).contains(side.versions[7]), plan::toString);
     }
 }

@@ -264,7 +264,7 @@ final class SupplyDrill {
                     .distinct()
                     .forEach(home -> files.flip(home, 20));
         }
-        repairer.repair(files);
+        repairer.repairAsForeseen(files);
         repairer.assertRepaired(files, side.versions);
     }
 
