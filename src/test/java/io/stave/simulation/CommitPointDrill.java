@@ -69,7 +69,8 @@ final class CommitPointDrill {
         return states;
     }
 
-    private static SimulatedDirectory afterCut(SimulatedDirectory files) {
+    /** Returns what a power cut leaves if the disk keeps only the last unsynced change. */
+    static SimulatedDirectory afterCut(SimulatedDirectory files) {
         return files.afterCrash(CrashState.only(Math.max(0, files.unsynced().size() - 1)));
     }
 

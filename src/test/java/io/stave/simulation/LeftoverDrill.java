@@ -209,6 +209,8 @@ final class LeftoverDrill {
         side.open(restored).close();
         Disks.copy(side.files, restored, output);
         restored.damage(SegmentNames.segment(1 << 20), new byte[SegmentHeader.LENGTH + 100]);
+        String renamed = SegmentNames.segment(1 << 21);
+        restored.damage(renamed, Disks.read(restored, Disks.list(restored, ".seg").get(0)));
         try (Stave store = side.open(restored)) {
             assertTrue(store.health().describe().contains(output), store.health()::describe);
             IntStream.range(0, 30).forEach(i -> store.put(new byte[1], new byte[400]));
@@ -216,6 +218,7 @@ final class LeftoverDrill {
         assertTrue(Disks.manifest(restored).isTidy(), "the close takes it for the store's own garbage");
         assertArrayEquals(Disks.read(side.files, output), Disks.read(restored, output));
         assertFalse(restored.has(SegmentNames.segment(1 << 20)), "a torn header stays");
+        assertFalse(restored.has(renamed), "the copy of a listed segment stays");
     }
 
     /** Merges, and returns the directory from before. */

@@ -192,7 +192,9 @@ final class RefusalDrill {
         Arrays.fill(
                 content, dice.among(side.records(killed, name).subList(0, KEYS)).offset(), content.length, (byte) 0);
         killed.damage(name, content);
-        assertEquals(name, refusal(killed).file());
+        CorruptionException refusal = refusal(killed);
+        assertEquals(name, refusal.file());
+        assertTrue(refusal.getMessage().contains(log.length() + " synced bytes"), refusal::getMessage);
     }
 
     /**
