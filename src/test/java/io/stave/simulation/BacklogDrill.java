@@ -46,11 +46,11 @@ final class BacklogDrill {
                     Check.BACKLOG,
                     run.inTurn(
                             dice,
-                            drill::catchUp,
-                            drill::catchUp,
+                            () -> drill.catchUp(0),
+                            () -> drill.catchUp(1),
+                            () -> drill.catchUp(2),
                             drill::awaitWindow,
-                            drill::liveLong,
-                            drill::recordUnfinished,
+                            () -> run.inTurn(dice, drill::liveLong, drill::recordUnfinished).run(),
                             drill::replaceUnusable,
                             drill::catchUpOnce));
             side.check();
@@ -85,8 +85,7 @@ final class BacklogDrill {
         return processes;
     }
 
-    private void catchUp() {
-        int kind = run.inTurn(3, dice);
+    private void catchUp(int kind) {
         run.log("each process writes "
                 + List.of("little", "a segment", "a blob").get(kind));
         Runnable work = () -> {

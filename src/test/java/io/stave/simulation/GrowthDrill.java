@@ -7,17 +7,20 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Compression;
 import io.stave.MergePolicy;
+import io.stave.MergeReport;
 import io.stave.SegmentStats;
 import io.stave.StoreFullException;
+import io.stave.StoreListener;
 import io.stave.WriteOptions;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 
 /** Merges that take more space than they free, because of hard links or decompression, must not fill the disk. */
-final class GrowthDrill {
+final class GrowthDrill implements StoreListener {
 
     private static final Duration SETTLE = Duration.ofSeconds(70);
 
@@ -25,6 +28,7 @@ final class GrowthDrill {
     private final Dice dice;
     private final SideStore side;
     private final SmallVolume volume;
+    private final List<MergeReport> heard = new ArrayList<>();
 
     private GrowthDrill(Simulation run, Dice dice, SideStore side) {
         this.run = run;
@@ -36,6 +40,7 @@ final class GrowthDrill {
     static void run(Simulation run, Dice dice) {
         try (SideStore side = new SideStore(run, dice, SmallVolume.KEYS)) {
             GrowthDrill drill = new GrowthDrill(run, dice, side);
+            side.options = side.options.listener(drill);
             run.ledger.make(
                     Check.GROWTH,
                     run.inTurn(
@@ -46,6 +51,11 @@ final class GrowthDrill {
                             drill::decompressAfterGarbage));
             side.check();
         }
+    }
+
+    @Override
+    public void merged(MergeReport report) {
+        heard.add(report);
     }
 
     private long deadBytes() {
@@ -135,8 +145,11 @@ final class GrowthDrill {
             assertTrue(health.contains("no room to decompress"), health);
         } else {
             assertTrue(side.store().planMerge().liveBytes() > 90 * 7_000, "the plan leaves out the growth");
+            int before = heard.size();
             StoreFullException refusal = assertThrows(StoreFullException.class, side.store()::merge);
-            assertTrue(refusal.getMessage().contains("decompressing it"), refusal::getMessage);
+            assertTrue(refusal.getMessage().matches("(?s).*merging .*decompressing it.*"), refusal::getMessage);
+            run.idle(Duration.ofSeconds(1));
+            assertTrue(heard.size() > before, "the listener misses the completed rounds of a failed merge");
             assertTrue(deadBytes() < 1_000, "garbage stays");
         }
         side.apply(IntStream.range(0, 100).filter(key -> key % 10 < 8).boxed().toList(), Map.of());

@@ -4,6 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.Compression;
+import io.stave.MergePolicy;
+import io.stave.WriteOptions;
 import io.stave.engine.common.SharedHeap;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -28,7 +31,14 @@ final class HeapDrill {
             HeapDrill drill = new HeapDrill(run, side);
             run.ledger.make(
                     Check.MERGE_POLICY,
-                    run.inTurn(dice, drill::waitInBackground, drill::waitWithCaller, drill::takeTurns));
+                    run.inTurn(
+                            dice,
+                            drill::waitInBackground,
+                            drill::waitWithCaller,
+                            drill::takeTurns,
+                            drill::leaseByNeed,
+                            drill::pauseWithLease,
+                            drill::keepLeaseOnSlowDisk));
             side.check();
         }
     }
@@ -37,6 +47,20 @@ final class HeapDrill {
         side.putBatch(0, 16, 200);
         side.putBatch(0, 5, 200);
         side.seal();
+    }
+
+    private void writeManyKeys() {
+        IntStream.range(0, KEYS / 100).forEach(i -> side.putBatch(100 * i, 100 * i + 100, 1));
+        IntStream.range(0, KEYS / 100).forEach(i -> side.put(100 * i, 1));
+        side.seal();
+    }
+
+    /** One segment gets 1.2 MB in three live values. */
+    private void writeLongValues() {
+        side.options = side.options.segmentLength(4 << 20).blobThreshold(1 << 20);
+        side.reopen();
+        IntStream.of(0, 0, 1, 2).forEach(key -> side.put(key, new byte[400_000], WriteOptions.defaults()));
+        side.reopen();
     }
 
     private long merges() {
@@ -90,9 +114,7 @@ final class HeapDrill {
     /** A long round gives up its share between two batches, and goes on once it has that back. */
     private void takeTurns() {
         side.open();
-        IntStream.range(0, KEYS / 100).forEach(i -> side.putBatch(100 * i, 100 * i + 100, 1));
-        IntStream.range(0, KEYS / 100).forEach(i -> side.put(100 * i, 1));
-        side.seal();
+        writeManyKeys();
         side.slowDownFsyncs(Duration.ofMillis(400));
         CompletableFuture<?> merge = run.scheduler.start(() -> side.store().merge());
         run.idle(Duration.ofMillis(900));
@@ -104,8 +126,74 @@ final class HeapDrill {
         }
         Simulation.join(merge);
         assertEquals(1, merges());
-        long before = run.millis();
-        SharedHeap.MERGES.acquire(WHOLE_BUDGET).close();
-        assertEquals(before, run.millis(), "a finished round keeps its share");
+        assertTrue(millisForLease(false) <= 1, "a finished round keeps its share");
+    }
+
+    /** A round needs a megabyte for its buffers, and more for many keys or for compression, but not for long values. */
+    private void leaseByNeed() {
+        long oneRound = (1 << 20) + (64 << 10);
+        side.open();
+        writeGarbage();
+        assertFalse(mergesWithin(oneRound / 4), "a round runs without room for its buffers");
+        writeGarbage();
+        assertTrue(mergesWithin(oneRound), "a small round waits");
+        writeManyKeys();
+        assertFalse(mergesWithin(oneRound), "a round runs without room for its keys");
+        side.drop(0, KEYS);
+        side.store().merge();
+        writeLongValues();
+        assertTrue(mergesWithin(oneRound), "a round with few keys waits");
+        side.drop(0, KEYS);
+        side.store().merge();
+        side.options = side.options.compression(Compression.ZSTD);
+        side.reopen();
+        writeGarbage();
+        assertFalse(mergesWithin(oneRound), "a round runs without room for its samples");
+    }
+
+    /** Returns whether a merge ends while another store leaves only this much of the merges' quarter of the heap. */
+    private boolean mergesWithin(long bytes) {
+        CompletableFuture<?> merge;
+        boolean ended;
+        try (SharedHeap.Lease other = SharedHeap.MERGES.acquire(WHOLE_BUDGET / 4 - bytes)) {
+            merge = run.scheduler.start(() -> side.store().merge());
+            hold(other, 2);
+            ended = merge.isDone();
+        }
+        Simulation.join(merge);
+        return ended;
+    }
+
+    private long millisForLease(boolean urgent) {
+        long asked = run.millis();
+        SharedHeap.MERGES.acquire(WHOLE_BUDGET, () -> urgent).close();
+        return run.millis() - asked;
+    }
+
+    /** A round that pauses for its rate keeps its share, but stops pausing if another store urgently needs that. */
+    private void pauseWithLease() {
+        side.open();
+        for (boolean urgent : new boolean[] {false, true}) {
+            side.reopen(MergePolicy.manual());
+            writeGarbage();
+            side.reopen(PolicyDrill.LAX.segmentDeadRatio(0.2).bytesPerSecond(500));
+            run.idle(Duration.ofSeconds(1));
+            long waited = millisForLease(urgent);
+            assertTrue(urgent ? waited < 1_000 : waited > 7_000, () -> "the other store waits for " + waited + " ms");
+        }
+    }
+
+    /** Only a round without any progress stops counting after five seconds. */
+    private void keepLeaseOnSlowDisk() {
+        writeLongValues();
+        side.process().refusesToWrite = name -> {
+            run.scheduler.sleep(name.endsWith(".seg") ? Duration.ofSeconds(2).toNanos() : 0);
+            return false;
+        };
+        CompletableFuture<?> merge = run.scheduler.start(() -> side.store().merge());
+        run.idle(Duration.ofSeconds(1));
+        millisForLease(false);
+        assertTrue(side.store().peekStats().merges().bytesWritten() > 0, "a working round has lost its share");
+        Simulation.join(merge);
     }
 }

@@ -12,6 +12,7 @@ import io.stave.MergePolicy;
 import io.stave.MergeReport;
 import io.stave.Stave;
 import io.stave.StoreClosedException;
+import io.stave.StoreIOException;
 import io.stave.WriteOptions;
 import io.stave.engine.io.SimulatedDirectory;
 import java.time.Duration;
@@ -51,7 +52,7 @@ final class MergeRetryDrill {
                             drill::skipUnreadable,
                             drill::awaitSpace,
                             drill::cancel,
-                            drill::duringCheckpoint,
+                            () -> run.inTurn(dice, drill::duringCheckpoint, drill::failStepByStep).run(),
                             drill::refuseHints,
                             drill::warnOfSlowDeletions));
             side.check();
@@ -156,9 +157,14 @@ final class MergeRetryDrill {
                 side.store().health().describe().contains("no room to decompress"),
                 side.store().health()::describe);
         side.files.capacity(SmallVolume.BYTES);
-        run.idle(Duration.ofSeconds(65));
+        if (run.either(dice)) {
+            side.store().merge();
+        } else {
+            run.idle(Duration.ofSeconds(65));
+        }
         assertEquals(List.of(), side.store().health().problems());
         assertTrue(volume.liveBytes() > 20 * 4_000);
+        run.idle(Duration.ofSeconds(65));
         polls.set(0);
         run.idle(Duration.ofMinutes(3));
         assertEquals(0, polls.get(), "an idle worker wakes up");
@@ -204,6 +210,27 @@ final class MergeRetryDrill {
         assertEquals(List.of(), side.store().health().problems());
     }
 
+    /** A manual merge fails if it can seal no input, or cannot commit. Without room for a hint it succeeds. */
+    private void failStepByStep() {
+        side.open();
+        side.putBatch(0, 10, 10);
+        side.put(0, 10);
+        side.process().refusesToCreate = name -> name.equals("MANIFEST.tmp") && runsOn("stave-seal");
+        assertThrows(StoreIOException.class, side.store()::merge);
+
+        side.reopen();
+        List<String> segments = Disks.list(side.files, ".seg");
+        side.process().refusesToCreate = name -> name.equals("MANIFEST.tmp");
+        assertThrows(StoreIOException.class, side.store()::merge);
+        assertEquals(segments, Disks.list(side.files, ".seg"), "an output stays");
+
+        side.process().refusesToCreate = name -> false;
+        side.process().refusesToWrite = name -> name.endsWith(".hint.tmp") && !runsOn("stave-seal");
+        assertEquals(10, side.store().merge().recordsCopied());
+        run.idle(Duration.ofSeconds(5));
+        assertEquals(List.of(), Disks.list(side.files, ".hint.tmp"));
+    }
+
     /** The store warns once if deleting takes long per byte, but not if it takes long per file. */
     private void warnOfSlowDeletions() {
         boolean perFile = run.either(dice);
@@ -226,5 +253,9 @@ final class MergeRetryDrill {
                 perFile ? 0 : 1,
                 run.warnings.stream().filter(text -> text.contains("discard")).count(),
                 run.warnings::toString);
+        if (!perFile) { // 200 ms for 8 MiB. Segments of this store are short already
+            assertTrue(run.warnings.toString().matches("(?s).*about 6\\d{3} ms per 256 MiB.*"), run.warnings::toString);
+            assertFalse(run.warnings.toString().contains("will be shorter"), run.warnings::toString);
+        }
     }
 }

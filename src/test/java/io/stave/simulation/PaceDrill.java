@@ -10,7 +10,6 @@ import io.stave.MergeReport;
 import io.stave.SegmentStats;
 import io.stave.Stats;
 import io.stave.StoreListener;
-import io.stave.WriteOptions;
 import io.stave.engine.format.segment.SegmentHeader;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,9 +17,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
-import java.util.stream.LongStream;
 
-/** Background merges go round by round, within their rate, and put off what will soon be garbage anyway. */
+/** Background merges go round by round and within their rate, and copy nothing again and again. */
 final class PaceDrill implements StoreListener {
 
     private static final int KEYS = 200;
@@ -50,7 +48,6 @@ final class PaceDrill implements StoreListener {
                             drill::rateOfLongRecords,
                             drill::smallSegments,
                             drill::tombstones,
-                            drill::dying,
                             drill::failing,
                             drill::wakeForGarbage,
                             drill::yieldToCalls));
@@ -191,40 +188,6 @@ final class PaceDrill implements StoreListener {
         // No round runs for less than a sixteenth of a segment.
         assertTrue(
                 side.stats().space().tombstoneBytes() < SideStore.SEGMENT_LENGTH / 16,
-                side.stats().segments()::toString);
-    }
-
-    /** A segment whose rest expires within six hours waits, unless the policy has a limit of the user's. */
-    private void dying() {
-        int kind = run.inTurn(6, dice);
-        Duration life = Duration.ofHours(kind == 0 ? 7 : 5);
-        side.open();
-        IntStream.range(20, KEYS).forEach(key -> side.put(key, 200));
-        side.seal();
-        for (int key = 0; key < 16; key++) {
-            side.put(
-                    key,
-                    side.value(200),
-                    kind == 1 && key % 2 == 0
-                            ? WriteOptions.defaults()
-                            : WriteOptions.defaults().timeToLive(life));
-        }
-        side.seal();
-        IntStream.range(0, 10).forEach(side::delete);
-        MergePolicy usual = MergePolicy.automatic();
-        side.reopen(kind == 2 ? usual.segmentDeadRatio(0.55) : kind == 3 ? usual.segmentDeadBytes(2_000) : usual);
-        run.idle(SETTLE);
-        assertEquals(kind < 4, !rounds.isEmpty(), "the segment is merged in case " + kind);
-
-        run.scheduler.shiftClock(life.toMillis());
-        IntStream.range(10, 16).filter(key -> kind != 1 || key % 2 != 0).forEach(key -> side.versions[key] = 0);
-        side.reopen();
-        run.idle(SETTLE);
-        assertEquals(
-                LongStream.of(side.versions).filter(version -> version != 0).count(),
-                side.stats().keys());
-        assertTrue(
-                kind == 1 || side.stats().space().expiredBytes() == 0,
                 side.stats().segments()::toString);
     }
 

@@ -40,9 +40,10 @@ final class ReliefDrill {
                     run.inTurn(
                             dice,
                             drill::refusedPut,
-                            drill::garbageInTheLog,
+                            () -> run.inTurn(dice, drill::garbageInTheLog, drill::retainedDeletes).run(),
                             drill::shrinkAll,
-                            drill::borrow,
+                            () -> drill.borrow(true),
+                            () -> drill.borrow(false),
                             drill::longBatch,
                             drill::expire,
                             drill::snapshot,
@@ -116,10 +117,10 @@ final class ReliefDrill {
     }
 
     /** A value that is too long for the space of deletes can be moved, but only while merges can return the loan. */
-    private void borrow() {
-        int kind = run.inTurn(5, dice);
+    private void borrow(boolean canReturn) {
+        boolean variant = run.either(dice);
         side.options = side.options.segmentLength(2 * SmallVolume.SEGMENT_LENGTH);
-        if (kind == 0) {
+        if (!canReturn && variant) {
             side.open();
         } else {
             openWithoutMerges();
@@ -127,19 +128,35 @@ final class ReliefDrill {
         int length = 20_000 + dice.below(10_000);
         side.put(0, length);
         volume.fill();
-        if (kind == 1) {
+        if (!canReturn && !variant) {
             volume.linkAll();
+        }
+        // It can be replaced too, in a sealed segment or the active one.
+        for (int i = 1; canReturn && variant && i <= 3; i++) {
+            long previous = side.versions[0];
+            assertTrue(side.put(0, length - 10 * i) > previous, "a put returns no new version");
         }
         for (int key = 0; key < 3; key++) {
             int from = key;
             int same = side.recordLength(from) - side.recordLength(from + 1, 0);
             StoreFullException refusal = SmallVolume.refusal(() -> side.apply(List.of(from), Map.of(from + 1, same)));
-            assertEquals(kind > 1, refusal == null, () -> "a move of " + length + " bytes: " + refusal);
+            assertEquals(canReturn, refusal == null, () -> "a move of " + length + " bytes: " + refusal);
             if (refusal != null) {
                 break;
             }
         }
         volume.fillers().limit(30).forEach(side::delete);
+    }
+
+    /** A nearly full disk keeps no deletes for the change feed. */
+    private void retainedDeletes() {
+        side.options = side.options.keepChanges(Duration.ofDays(1));
+        side.open();
+        volume.fill();
+        volume.fillers().limit(2).forEach(side::delete);
+        side.store().merge();
+        side.store().merge(); // the first may have copied them before the values that they shadow
+        assertEquals(0, side.stats().space().tombstoneBytes());
     }
 
     /** A batch needs room for its copy. */

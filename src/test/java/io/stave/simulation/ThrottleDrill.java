@@ -4,7 +4,6 @@ import static io.stave.simulation.VirtualScheduler.runsOn;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.MergePolicy;
 import io.stave.SegmentStats;
 import io.stave.WriteOptions;
 import java.time.Duration;

@@ -45,7 +45,7 @@ final class TombstoneDrill implements StoreListener {
                     run.inTurn(
                             dice,
                             drill::withoutHint,
-                            drill::falseMatches,
+                            () -> run.inTurn(dice, drill::falseMatches, drill::deletedPut).run(),
                             drill::expiredPut,
                             drill::plan,
                             drill::damagedInput));
@@ -121,9 +121,22 @@ final class TombstoneDrill implements StoreListener {
             run.idle(Duration.ofSeconds(10));
             side.reopen();
         }
-        assertEquals(
-                shadows ? 1 : 0, side.store().merge(segmentsAfter(version - 1)).tombstonesKept());
+        MergeReport report = side.store().merge(segmentsAfter(version - 1));
+        assertEquals(shadows ? 1 : 0, report.tombstonesKept());
+        assertEquals(shadows ? 0 : 1, report.recordsDropped());
         assertTrue(shadows || side.store().changes(new byte[0]).since() >= version);
+        assertStaysDeleted();
+    }
+
+    /** A deleted put leaves no tombstone, although an older one stays. That of its delete shadows both. */
+    private void deletedPut() {
+        for (int end = 2; end <= 3; end++) {
+            side.apply(List.of(), Map.of(0, 10, end, 10));
+            side.seal();
+        }
+        side.delete(0);
+        MergeReport report = side.mergeSegmentsOf(3);
+        assertEquals(List.of(1L, 0L), List.of(report.recordsDropped(), report.tombstonesKept()));
         assertStaysDeleted();
     }
 
@@ -176,6 +189,12 @@ final class TombstoneDrill implements StoreListener {
                 heard.get(0).getMessage().contains("put them again")
                         && heard.get(0).expected().matches(".*checksum \\p{XDigit}{8}.*"),
                 heard.get(0)::getMessage);
+        MergePlan plan = side.store().planMerge();
+        assertTrue(
+                plan.excluded().stream()
+                        .anyMatch(one -> one.segmentId() == victim.segmentId()
+                                && one.reason().contains("damaged")),
+                plan::toString);
         side.put(5, 10);
         side.mergeSegmentsOf(5);
         assertTrue(side.stats().damage().segments() == 1, "a segment that was not chosen is merged");
