@@ -160,6 +160,7 @@ public final class StoreCloser {
     @GuardedBy("lock")
     private void settle() {
         if (storage.errorHandler.failed()) {
+            components.maintenance.deletedFiles.warnOfLoss();
             return;
         }
         components.writes.log.force();

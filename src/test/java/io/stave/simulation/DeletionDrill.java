@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.CorruptionException;
 import io.stave.MergePolicy;
 import io.stave.Snapshot;
+import io.stave.StoreFailedException;
 import io.stave.WriteOptions;
 import io.stave.engine.common.ScrubSettings;
 import io.stave.engine.format.manifest.ManifestFile;
@@ -58,7 +59,9 @@ final class DeletionDrill {
                             drill::atSizeLimit,
                             drill::failRestores,
                             drill::crashDuringRestore,
-                            drill::loseBeforeCheckpoint));
+                            drill::loseBeforeCheckpoint,
+                            drill::loseInputOfMerge,
+                            drill::closeStoppedStore));
         }
     }
 
@@ -300,6 +303,33 @@ final class DeletionDrill {
         deleteSegmentOf(0);
         side.assertHolds(side.checkpoint(), side.versions);
         assertDurable();
+    }
+
+    /** A merge that has failed to read a deleted segment takes it as soon as it is back. */
+    private void loseInputOfMerge() {
+        side.options = side.options.mergePolicy(MergePolicy.automatic());
+        fill();
+        side.process().refusesToWrite = name -> name.endsWith(".seg.tmp");
+        String segment = deleteSegmentOf(0);
+        IntStream.range(1, KEYS).forEach(key -> side.put(key, 200));
+        run.idle(Duration.ofSeconds(5));
+        assertTrue(health().contains("cannot read " + segment), this::health);
+        side.process().refusesToWrite = name -> false;
+        run.idle(CHECK);
+        assertEquals(List.of(), side.store().health().problems());
+        assertFalse(side.files.has(segment), "the restored segment is not merged");
+        assertDurable();
+    }
+
+    /** A stopped store restores nothing, so its close names what is lost with it. */
+    private void closeStoppedStore() {
+        fill();
+        side.process().lockLost = true;
+        side.failed = true;
+        assertThrows(StoreFailedException.class, () -> side.put(0, side.value(10), SideStore.SYNC));
+        String segment = deleteSegmentOf(1);
+        side.close();
+        run.assertWarned("deleted or replaced " + segment + ", and the store has closed without restoring");
     }
 
     /** A power cut leaves the whole segment or none of it. */

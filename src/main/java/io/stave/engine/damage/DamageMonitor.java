@@ -165,7 +165,7 @@ public final class DamageMonitor {
     private void resumeWorkOn(@Nullable Segment intact) {
         if (intact != null) {
             hints.add(intact.listed());
-            merges.start();
+            merges.retry(intact.id());
         }
     }
 

@@ -135,13 +135,20 @@ public final class DeletedFiles {
             return null;
         }
         return new CorruptionException(
-                lost.get(0).name(),
-                0,
-                "a segment that the MANIFEST lists",
-                "no file",
-                "Another program has deleted or replaced " + names(lost)
-                        + ", and the store has closed without restoring"
-                        + " that. Run 'stave repair', with --from=BACKUPS if you have any.");
+                lost.get(0).name(), 0, "a segment that the MANIFEST lists", "no file", describeLoss(lost));
+    }
+
+    /** A stopped store restores nothing, and its caller may know of the failure but not of this loss. */
+    public void warnOfLoss() {
+        List<Segment> lost = store.segments.lost();
+        if (!lost.isEmpty()) {
+            store.logger.warn(describeLoss(lost), null);
+        }
+    }
+
+    private static String describeLoss(List<Segment> lost) {
+        return "Another program has deleted or replaced " + names(lost) + ", and the store has closed without restoring"
+                + " that. Run 'stave repair', with --from=BACKUPS if you have any.";
     }
 
     /** Returns the delay until the next attempt, or 0. No merge may run, since it would release the mapping. */

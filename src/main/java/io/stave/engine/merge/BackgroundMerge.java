@@ -24,6 +24,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
@@ -69,6 +70,9 @@ public final class BackgroundMerge {
     private final StoreLog logger;
 
     private final Map<Long, TemporaryExclusion> exclusions = new HashMap<>();
+
+    /** The segments whose exclusions end before the next plan. */
+    private final Set<Long> readable = ConcurrentHashMap.newKeySet();
 
     /** The inputs of the fruitless rounds since merging last made progress or was idle. */
     private final Set<Long> withoutGain = new HashSet<>();
@@ -187,6 +191,14 @@ public final class BackgroundMerge {
         }
     }
 
+    /** Plans again with a segment that has proved intact, even if a merge has failed to read it. Thread-safe. */
+    public void retry(long segmentId) {
+        if (policy.isAutomatic()) {
+            readable.add(segmentId);
+            wake();
+        }
+    }
+
     /** Schedules a sweep for expired values, even under the manual policy. Thread-safe. */
     public void wakeToSweep() {
         // On a busy machine, writers can get far ahead before the worker runs.
@@ -296,6 +308,10 @@ public final class BackgroundMerge {
             return Worker.UNTIL_WOKEN;
         }
         wakeAfter = store.sizing.now() / WAKES_PER_SEGMENT;
+        for (long id : readable) {
+            readable.remove(id);
+            exclusions.remove(id);
+        }
         long loans = merger.loans();
         MergeRoom room = relief.room();
         long closedFor = untilWindowOpens();

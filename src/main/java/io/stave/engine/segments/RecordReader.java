@@ -173,12 +173,6 @@ public final class RecordReader {
         return sequence;
     }
 
-    /** Verifies a record without checking its key, and returns its value. Throws like {@link #value}. */
-    public byte[] value(Segment segment, int offset, int length) {
-        int keyLength = RecordFormat.keyLength(header(segment, offset, length), 0);
-        return decode(segment, offset, length, read(segment, offset, length, null, keyLength, true));
-    }
-
     /** Verifies a record without checking its key, and returns a copy. Throws like {@link #value}. */
     public RecordCursor copy(Segment segment, int offset, int length, byte @Nullable [] fetched) {
         try {
