@@ -62,16 +62,11 @@ final class CommitPointDrill {
     /** Returns the states that the action of this process may leave. */
     private List<SimulatedDirectory> record(ProcessDirectory process, SimulatedDirectory files, Runnable action) {
         List<SimulatedDirectory> states = new ArrayList<>();
-        process.onNameChange = () -> states.add(afterCut(files));
+        process.onNameChange = () -> states.add(Disks.afterCut(files));
         action.run();
         process.onNameChange = () -> {};
         states.add(files.afterCrash(CrashState.syncedOnly()));
         return states;
-    }
-
-    /** Returns what a power cut leaves if the disk keeps only the last unsynced change. */
-    static SimulatedDirectory afterCut(SimulatedDirectory files) {
-        return files.afterCrash(CrashState.only(Math.max(0, files.unsynced().size() - 1)));
     }
 
     private void assertOpens(SimulatedDirectory state, long[] expected) {
@@ -92,7 +87,7 @@ final class CommitPointDrill {
     private void append() {
         side.store().sync();
         Map<SimulatedDirectory, long[]> states = new LinkedHashMap<>();
-        side.process().onNameChange = () -> states.put(afterCut(side.files), side.versions.clone());
+        side.process().onNameChange = () -> states.put(Disks.afterCut(side.files), side.versions.clone());
         IntStream.range(0, KEYS).forEach(key -> side.put(key, side.value(dice.of(400, 400, BLOB_LENGTH)), SYNC));
         side.close();
         states.forEach((state, acknowledged) -> {

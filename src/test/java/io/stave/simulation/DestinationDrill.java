@@ -77,9 +77,7 @@ final class DestinationDrill {
     private ProcessDirectory watch(SimulatedDirectory target) {
         ProcessDirectory process = run.host.access(target);
         process.onNameChange = () -> {
-            for (int lost = 0; lost < target.unsynced().size(); lost++) {
-                assertRecoverable(target.afterCrash(CrashState.without(lost)));
-            }
+            target.unsynced().forEach(lost -> assertRecoverable(target.afterCrash(CrashState.without(lost.index()))));
         };
         return process;
     }

@@ -65,13 +65,20 @@ final class Disks {
 
     /** What a power cut keeps of the unsynced operations. A missing fsync shows best if only the last survives. */
     static CrashState anyCrash(SimulatedDirectory disk, Dice dice) {
-        int unsynced = Math.max(1, disk.unsynced().size());
+        if (disk.unsynced().isEmpty()) {
+            return CrashState.syncedOnly();
+        }
         return dice.of(
                 CrashState.syncedOnly(),
                 CrashState.random(dice.seed()),
                 CrashState.random(dice.seed()),
-                CrashState.only(unsynced - 1),
-                CrashState.without(dice.below(unsynced)));
+                CrashState.lastOnly(),
+                CrashState.without(dice.among(disk.unsynced()).index()));
+    }
+
+    /** Returns what a power cut leaves if the disk keeps only the last unsynced change. */
+    static SimulatedDirectory afterCut(SimulatedDirectory disk) {
+        return disk.afterCrash(CrashState.lastOnly());
     }
 
     static boolean isSealed(SimulatedDirectory disk, String segment) {

@@ -48,16 +48,11 @@ final class InterruptedRepairDrill {
         }
     }
 
-    /** What a power cut leaves that keeps the last operation, and no other unsynced one. */
-    static SimulatedDirectory afterLastChangeOnly(SimulatedDirectory files) {
-        return files.afterCrash(CrashState.only(files.operations() - 1));
-    }
-
     /** Returns what a kill or a power cut leaves at each rename, deletion and fsync of a segment. */
     private List<SimulatedDirectory> repairInSteps(SimulatedDirectory files) {
         Map<Map<String, ByteBuffer>, SimulatedDirectory> states = new LinkedHashMap<>();
         ProcessDirectory process = run.host.access(files);
-        process.onNameChange = () -> Stream.of(Disks.copy(files), afterLastChangeOnly(files))
+        process.onNameChange = () -> Stream.of(Disks.copy(files), Disks.afterCut(files))
                 .forEach(state -> states.putIfAbsent(Disks.contents(state), state));
         process.beforeSegmentSync = process.onNameChange;
         repairer.repair(process, files);
@@ -120,7 +115,7 @@ final class InterruptedRepairDrill {
         ProcessDirectory process = run.host.access(files);
         process.onNameChange = () -> {
             if (!Disks.manifest(files).equals(Disks.manifest(side.files))) {
-                assertEquals(List.of(), Disks.list(afterLastChangeOnly(files), ".table"));
+                assertEquals(List.of(), Disks.list(Disks.afterCut(files), ".table"));
             }
         };
         repairer.repair(process, files);

@@ -90,7 +90,7 @@ final class OrphanDrill {
         long generation = Disks.manifest(side.files).generation();
         List<SimulatedDirectory> states = new ArrayList<>();
         List<SimulatedDirectory> atProgress = new ArrayList<>();
-        process.onNameChange = () -> states.add(CommitPointDrill.afterCut(side.files));
+        process.onNameChange = () -> states.add(Disks.afterCut(side.files));
         Engine.open(
                         process,
                         side.options.recoveryProgress((phase, done, total) ->

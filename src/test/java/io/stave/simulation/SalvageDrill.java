@@ -93,7 +93,7 @@ final class SalvageDrill implements SalvagedRestore.Progress {
         target = new SimulatedDirectory();
         ProcessDirectory process = run.host.access(target);
         List<SimulatedDirectory> states = new ArrayList<>();
-        process.onNameChange = () -> states.add(InterruptedRepairDrill.afterLastChangeOnly(target));
+        process.onNameChange = () -> states.add(Disks.afterCut(target));
         done.clear();
         announced = false;
         try {

@@ -40,6 +40,11 @@ public interface CrashState {
         return named("bytesOnly", (op, position, count) -> op.kind().ofBytes() ? Survival.whole() : Survival.dropped());
     }
 
+    /** Of the unsynced operations, keeps only the last. */
+    static CrashState lastOnly() {
+        return named("lastOnly", (op, position, count) -> position == count - 1 ? Survival.whole() : Survival.dropped());
+    }
+
     /** Keeps the first n unsynced operations. */
     static CrashState prefix(int n) {
         return named("prefix " + n, (op, position, count) -> position < n ? Survival.whole() : Survival.dropped());

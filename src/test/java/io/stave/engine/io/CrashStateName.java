@@ -18,6 +18,7 @@ final class CrashStateName {
             name("everything", name -> CrashState.everything()),
             name("namesOnly", name -> CrashState.namesOnly()),
             name("bytesOnly", name -> CrashState.bytesOnly()),
+            name("lastOnly", name -> CrashState.lastOnly()),
             name("prefix " + NUMBER, name -> CrashState.prefix(number(name, 1))),
             name("subset " + SET, name -> CrashState.subset(set(name, 1))),
             name("without #" + NUMBER, name -> CrashState.without(number(name, 1))),

@@ -158,6 +158,7 @@ class CrashTest {
         int second = disk.unsynced().get(1).index();
         assertEquals("A.C.", text(disk.afterCrash(CrashState.without(second)), "a"));
         assertEquals(".B..", text(disk.afterCrash(CrashState.only(second)), "a"));
+        assertEquals("..C.", text(disk.afterCrash(CrashState.lastOnly()), "a"));
         assertEquals("ABC.", text(disk.afterCrash(CrashState.everything()), "a"));
         file.force();
         assertEquals("ABC.", text(disk.afterCrash(CrashState.syncedOnly()), "a"));
@@ -266,6 +267,7 @@ class CrashTest {
         states.addAll(List.of(
                 CrashState.namesOnly(),
                 CrashState.bytesOnly(),
+                CrashState.lastOnly(),
                 CrashState.prefix(2),
                 CrashState.without(index),
                 CrashState.only(index),
