@@ -1,8 +1,10 @@
 package io.stave.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Snapshot;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.repair.Damage;
 import io.stave.engine.repair.RepairPlan;
 import io.stave.simulation.DamagedFiles.Stored;
@@ -86,6 +88,8 @@ final class RaceDrill {
 
     /** The log ends a drop without tombstones, because a merge has removed puts that the backup holds (I18). */
     private void finishDrop() {
+        side.settings = side.settings.withDropStepKeys(2); // a smaller drop would write tombstones
+        side.reopen();
         List<Long> inputs = IntStream.range(0, KEYS)
                 .mapToObj(key -> side.newest(key).segmentId())
                 .distinct()
@@ -106,6 +110,9 @@ final class RaceDrill {
                 }
             };
             assertBackupIsCurrent();
+            assertTrue(merged.get());
+            assertEquals(0, side.stats().unfinishedDrops());
+            assertTrue(side.records(side.files).stream().noneMatch(record -> record.kind() == RecordKind.TOMBSTONE));
         }
     }
 
