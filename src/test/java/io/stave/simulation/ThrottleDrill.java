@@ -148,7 +148,6 @@ final class ThrottleDrill {
             } else if (inRound() && name.endsWith(".seg") && !atOutputWrites.isEmpty()) { // an output is mapped
                 atCommit = useAllowance();
             } else if (inRound() && atCommit >= 0 && name.equals(ballastHint)) {
-                run.idle(Duration.ofMillis(100)); // until the input is released
                 atEnd = useAllowance();
             }
         };

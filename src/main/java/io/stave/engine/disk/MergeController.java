@@ -180,13 +180,11 @@ public final class MergeController {
         long due = 0;
         for (Segment segment : listed) {
             total += segment.length();
-            dead += segment.deadBytes() + segment.liveBytes();
+            dead += segment.deadBytes(); // repointing keys to the outputs of a merge does not change it
             unsealed += segment.state() == Segment.State.SEALED ? 0 : segment.deadBytes();
             unmergeable += segment.damaged() || deferred.contains(segment.id()) ? segment.deadBytes() : 0;
             due += segment.tombstonesDue() ? segment.tombstoneBytes() : 0;
         }
-        // While the keydir is repointed, live bytes move to outputs that are not listed yet.
-        dead -= segments.all().stream().mapToLong(Segment::liveBytes).sum();
         Round running = round;
         // What a round has passed is still on disk, so it is only discounted if there is room for it.
         long passed = running == null ? 0 : Math.min(running.passed(listed), optionalGarbage);

@@ -206,11 +206,12 @@ class MergeControllerTest {
             round.progress(1);
             Segment copy = sealed(2, segment.liveBytes() + SegmentHeader.LENGTH);
             segments.join(copy);
-            copy.addLive(segment.liveBytes());
-            segment.addLive(-segment.liveBytes());
+            copy.addLive(segment.liveBytes()); // as in a merge, the input keeps its count
             assertFalse(isThrottled());
+            other.addLive(-other.liveBytes());
+            assertTrue(isThrottled(), "the copies must not hide other garbage");
+            other.addLive(STORE / 4);
             segments.swap(List.of(segment), List.of(copy));
-            other.addLive(-other.liveBytes() / 2);
             assertTrue(isThrottled(), "the inputs are gone, and must not be discounted twice");
         }
     }
