@@ -2,6 +2,7 @@ package io.stave.simulation;
 
 import static io.stave.simulation.SideStore.SYNC;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -48,6 +49,8 @@ final class AdmissionDrill {
                     run.inTurn(
                             dice,
                             drill::lastBytes,
+                            drill::refuseAsynchronously,
+                            drill::refuseNextToQueuedPut,
                             drill::freeSpace,
                             drill::freeSpace,
                             drill::freeOtherValues,
@@ -94,6 +97,37 @@ final class AdmissionDrill {
                                 .orElseThrow()
                         > 3 * 100 * 100,
                 "drops need room in MANIFESTs");
+    }
+
+    /** The first asynchronous put that is refused fails its future. Further ones throw, until a put fits again. */
+    private void refuseAsynchronously() {
+        Stave store = side.open();
+        volume.fillUntil(20_000);
+        run.idle(Duration.ofSeconds(20));
+        byte[] tooLong = new byte[40_000];
+        for (int i = 0; i < 2; i++) {
+            side.put(0, 10);
+            CompletableFuture<Long> first = store.putAsync(side.keys.key(1), tooLong);
+            assertThrows(StoreFullException.class, () -> Simulation.join(first));
+            side.delete(0);
+            assertThrows(StoreFullException.class, () -> store.putAsync(side.keys.key(1), tooLong));
+        }
+    }
+
+    /** A put that lacks only the room of a queued one is refused once that has finished, and does not fail it. */
+    private void refuseNextToQueuedPut() {
+        Stave store = side.open();
+        volume.fillUntil(30_000);
+        run.idle(Duration.ofSeconds(20));
+        int spare = (int) volume.spare();
+        side.slowDownFsyncs(Duration.ofSeconds(3));
+        CompletableFuture<?> held = side.putAsync(0, 10, SYNC);
+        run.idle(Duration.ofSeconds(1));
+        CompletableFuture<?> queued = side.putAsync(1, spare / 4, SYNC);
+        assertFalse(held.isDone(), "a put that fits has waited");
+        assertThrows(StoreFullException.class, () -> side.put(2, spare * 9 / 10));
+        assertTrue(store.contains(side.keys.key(1)), "the refusal has not waited");
+        Stream.of(held, queued).forEach(Simulation::join);
     }
 
     /** A merge takes the space for its output from the reserve, so puts can still use all spare bytes. */
@@ -213,6 +247,7 @@ final class AdmissionDrill {
         assertNotNull(SmallVolume.refusal(() -> side.put(0, 1_600)), "a compressed value grows");
         side.put(0, 600);
         side.apply(List.of(1), Map.of(2, 1_500));
+        side.apply(List.of(3), Map.of(21, 1_200));
         byte[] value = side.value(500);
         Batch drop = new Batch().dropRange(side.keys.key(11), side.keys.key(12)).put(side.keys.key(12), value);
         side.wrote(12, store.apply(drop).version(1), value);

@@ -10,6 +10,7 @@ import io.stave.BatchResult;
 import io.stave.BlobUpload;
 import io.stave.BlobWriter;
 import io.stave.Durability;
+import io.stave.ReadOnlyStave;
 import io.stave.Stave;
 import io.stave.StoreClosedException;
 import io.stave.StoreFailedException;
@@ -143,10 +144,29 @@ final class BlobFaultDrill {
         byte[] value = side.value((int) spare - 5_000);
         try (BlobWriter writer = store.openWriter(side.keys.key(1)).expect(value.length)) {
             writer.write(ByteBuffer.wrap(value));
-            side.wrote(1, writer.commit(), value);
+            side.wrote(1, writer.expect(value.length).commit(), value);
         }
+        reuseSpace();
+    }
+
+    /** A blob waits for a slow deletion that makes room. An announced length reserves nothing. */
+    private void reuseSpace() {
+        side.process().refusesToDelete = name -> {
+            run.scheduler.sleep(name.endsWith(".blob") ? Duration.ofSeconds(1).toNanos() : 0);
+            return false;
+        };
         side.delete(0);
         side.put(3, 45_000);
+        side.delete(3);
+        try (BlobWriter writer = side.store().openWriter(side.keys.key(3))) {
+            writer.write(ByteBuffer.allocate(10_000));
+        }
+        try (BlobWriter writer = side.store().openWriter(side.keys.key(3)).expect(30_000)) {
+            side.put(4, (int) side.store().health().disk().spareBytes() - 10_000);
+            StoreFullException refusal =
+                    assertThrows(StoreFullException.class, () -> writer.write(ByteBuffer.allocate(30_000)));
+            assertTrue(refusal.needed().isPresent(), () -> "a stream has filled the disk: " + refusal);
+        }
     }
 
     /** Long values of a batch become blobs, once, and only if its conditions hold. */
@@ -174,12 +194,19 @@ final class BlobFaultDrill {
         byte[] other = side.value(700);
         BatchResult result = store.apply(new Batch()
                 .put(side.keys.key(1), value)
-                .put(side.keys.key(3), other, WriteOptions.defaults().keepExpiry(true)));
+                .put(side.keys.key(3), other, WriteOptions.defaults().keepExpiry(true))
+                .put(new byte[1], new byte[600]));
+        store.delete(new byte[1]);
         Simulation.join(pending);
         side.wrote(1, result.version(0), value);
         side.wrote(3, result.version(1), other);
         assertEquals(created + 2, run.hardware.blobsCreated());
         side.process().beforeSegmentSync = () -> {};
+
+        // An append that is undone leaves no blob.
+        side.process().refusesToWrite = name -> name.endsWith(".seg");
+        assertThrows(StoreFullException.class, () -> side.putBatch(4, 6, 700));
+        side.process().refusesToWrite = name -> false;
     }
 
     /** The close waits for the put, which either succeeds or deletes its file. */
@@ -188,7 +215,12 @@ final class BlobFaultDrill {
         for (int i = 0; i < 12; i++) {
             Stave store = side.open();
             side.put(0, 10);
-            boolean inBatch = dice.oneIn(2);
+            boolean inBatch = i == 0 || dice.oneIn(2);
+            long pause = i == 0 ? Duration.ofSeconds(2).toNanos() : 0;
+            side.process().refusesToCreate = name -> {
+                run.scheduler.sleep(name.endsWith(".blob") ? pause : 0);
+                return false;
+            };
             byte[] value = side.value(LENGTH);
             CompletableFuture<?> put = run.scheduler.start(() -> {
                 try {
@@ -203,7 +235,7 @@ final class BlobFaultDrill {
                     run.log("the put is too late");
                 }
             });
-            run.scheduler.sleep(dice.upTo(3 * run.configuration.fsyncNanos()));
+            run.scheduler.sleep(pause / 2 + dice.upTo(3 * run.configuration.fsyncNanos()));
             store.close();
             List<String> left = Disks.list(side.files, ".blob");
             Simulation.join(put);
@@ -213,19 +245,30 @@ final class BlobFaultDrill {
         side.open();
     }
 
-    /** A short process deletes the blob that it replaces, although it never loads its keydir. */
+    /**
+     * A short process deletes the blob that it replaces, although it never loads its keydir. A reader then finds the new
+     * one, and the remembered size follows each write.
+     */
     private void duringLoad() {
         side.settings = side.settings.withImageKeys(2);
         side.open();
         side.putBatch(1, 20, 10);
         side.put(0, LENGTH);
+        assertEquals(20, side.store().size());
         side.seal();
         run.idle(Duration.ofSeconds(20));
         for (int i = 0; i < 3; i++) {
             side.reopen();
             assertEquals(0, side.store().putIfAbsent(side.keys.key(0), new byte[LENGTH]));
             side.put(1, 10);
+            side.delete(2 + i);
+            assertEquals(19, side.store().size());
+            side.put(20 + i, 10);
             side.put(0, LENGTH);
+            assertEquals(20, side.store().size());
+            try (ReadOnlyStave reader = run.host.openReadOnly(side.files)) {
+                assertEquals(side.versions[0], side.read(reader, 0));
+            }
             side.close();
             assertEquals(side.liveBlobs(side.files), Disks.list(side.files, ".blob"));
         }

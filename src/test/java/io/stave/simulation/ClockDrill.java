@@ -2,6 +2,7 @@ package io.stave.simulation;
 
 import static io.stave.simulation.SideStore.BLOB_LENGTH;
 import static io.stave.simulation.SideStore.SYNC;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -18,6 +19,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongUnaryOperator;
 import java.util.stream.IntStream;
 
 /** The store's clock stands still, just before a value expires or exactly when it does. All calls must agree. */
@@ -43,6 +45,7 @@ final class ClockDrill {
             side.options =
                     side.options.clock(() -> Instant.ofEpochMilli(drill.now)).segmentLength(1 << 20);
             side.open();
+            run.ledger.make(Check.EXPIRY, drill::rewritePending);
             for (int i = 0; i < 12; i++) {
                 run.ledger.make(
                         Check.EXPIRY,
@@ -107,6 +110,39 @@ final class ClockDrill {
             };
             assertEquals(present, found, "the value is found");
         });
+    }
+
+    /** A value that is waiting for its fsync passes its expiry on, and can get a new one. */
+    private void rewritePending() {
+        Stave store = side.store();
+        byte[] key = side.keys.key(0);
+        byte[] value = side.value(10);
+        Instant expiry = Instant.ofEpochMilli(now + 10);
+        WriteOptions expiring = SYNC.expiry(expiry);
+        WriteOptions keeping = SYNC.keepExpiry(true);
+        List<LongUnaryOperator> rewrites = List.of(
+                version -> store.compareAndSet(key, version, value, keeping),
+                version -> Simulation.join(store.putAsync(key, value, keeping)),
+                version -> store.setExpiry(key, expiry));
+        side.slowDownFsyncs(Duration.ofSeconds(1));
+        for (LongUnaryOperator rewrite : rewrites) {
+            long next = store.put(side.keys.key(1), key) + 1;
+            CompletableFuture<?> pending = store.putAsync(key, value, expiring);
+            assertEquals(next + 1, rewrite.applyAsLong(next), "rewrite " + rewrites.indexOf(rewrite));
+            Simulation.join(pending);
+            assertEquals(expiry, store.getEntry(key).expiry());
+            assertArrayEquals(value, store.get(key));
+            store.delete(key);
+        }
+        // A drop earlier in the batch leaves no expiry to keep.
+        store.put(key, value, until(now + 10));
+        store.apply(new Batch()
+                .dropRange(key, side.keys.key(1))
+                .put(key, value, until(now + 20).keepExpiry(true)));
+        assertEquals(expiry.plusMillis(10), store.getEntry(key).expiry());
+        store.deleteRange(null, null);
+        run.idle(Duration.ofSeconds(5));
+        side.process().beforeSegmentSync = () -> {};
     }
 
     /** A put keeps the expiry that its key has at that point of the batch. */

@@ -74,6 +74,18 @@ final class QuotaDrill {
         refuseAppends(1);
         side.delete(0);
         side.check();
+        refuseAppends(1);
+        side.apply(List.of(2), Map.of(3, 300_000)); // has a group of its own
+        side.check();
+
+        // A transaction that is submitted again does not conflict with its own first attempt.
+        refuseAppends(1);
+        int[] attempts = new int[1];
+        side.store().runInTransaction(transaction -> {
+            attempts[0]++;
+            transaction.delete(transaction.range(null, null).first().key());
+        });
+        assertEquals(1, attempts[0]);
     }
 
     /** Another write of the group may have been the cause, so each is tried again, but not for ever. */

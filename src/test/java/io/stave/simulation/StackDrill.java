@@ -31,6 +31,7 @@ final class StackDrill {
                     () -> store.get(key),
                     () -> store.put(key, key),
                     () -> store.apply(batch),
+                    () -> store.setExpiry(key, null),
                     () -> {
                         var unused = store.putAsync(key, key);
                     },

@@ -3,6 +3,7 @@ package io.stave.simulation;
 import static io.stave.simulation.SideStore.SYNC;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -53,23 +54,26 @@ final class WriteDrill {
             WriteDrill drill = new WriteDrill(run, dice, side);
             side.putAll(20);
             for (int i = 0; i < 5; i++) {
-                side.store().sync();
-                run.idle(Duration.ofSeconds(3));
-                drill.fsyncs = 0;
-                side.process().beforeSegmentSync = drill::delay;
-                run.ledger.make(
-                        Check.PENDING_WRITES,
-                        dice.of(
-                                drill::limitAsyncBytes,
-                                drill::shareFsyncs,
-                                drill::seePending,
-                                drill::keepExpiry,
-                                drill::readPending,
-                                drill::writeDirectly));
-                side.process().beforeSegmentSync = () -> {};
-                side.check();
+                drill.make(dice.of(
+                        drill::limitAsyncBytes,
+                        drill::shareFsyncs,
+                        drill::seePending,
+                        drill::keepExpiry,
+                        drill::readPending,
+                        drill::writeDirectly));
             }
+            drill.make(drill::seePendingDrop);
         }
+    }
+
+    private void make(Runnable check) {
+        store.sync();
+        run.idle(Duration.ofSeconds(3));
+        fsyncs = 0;
+        side.process().beforeSegmentSync = this::delay;
+        run.ledger.make(Check.PENDING_WRITES, check);
+        side.process().beforeSegmentSync = () -> {};
+        side.check();
     }
 
     private void delay() {
@@ -160,6 +164,17 @@ final class WriteDrill {
         if (version != 0) {
             side.wrote(key, version, value);
         }
+    }
+
+    /** A condition sees a pending drop, also once the groups before it have finished. */
+    private void seePendingDrop() {
+        side.put(1, 10);
+        CompletableFuture<?> held = holdTheLog();
+        CompletableFuture<?> drop = store.applyAsync(new Batch().dropRange(side.keys.key(1), side.keys.key(2)), SYNC);
+        Simulation.join(held);
+        byte[] value = side.value(10);
+        assertNotEquals(0, side.wrote(1, store.putIfAbsent(side.keys.key(1), value), value));
+        Simulation.join(drop);
     }
 
     /** A function that has read a pending write returns only once that is durable, or runs again if it has failed. */
