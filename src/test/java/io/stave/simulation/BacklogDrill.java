@@ -50,7 +50,8 @@ final class BacklogDrill {
                             () -> drill.catchUp(1),
                             () -> drill.catchUp(2),
                             drill::awaitWindow,
-                            () -> run.inTurn(dice, drill::liveLong, drill::recordUnfinished).run(),
+                            () -> run.inTurn(dice, drill::liveLong, drill::recordUnfinished)
+                                    .run(),
                             drill::replaceUnusable,
                             drill::catchUpOnce));
             side.check();

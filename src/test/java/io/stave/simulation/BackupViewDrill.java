@@ -140,7 +140,8 @@ final class BackupViewDrill {
         side.put(1, 10);
         side.put(1, 10);
         side.reopen();
-        side.store().merge(side.stats().segments().stream().map(SegmentStats::id).toList());
+        side.store()
+                .merge(side.stats().segments().stream().map(SegmentStats::id).toList());
         run.idle(SETTLE);
         long[] state = side.versions.clone();
         String blob = side.newest(0).blob();
@@ -247,7 +248,8 @@ final class BackupViewDrill {
     private Set<String> identities() throws IOException {
         try (CheckpointView view = RunningStore.of(other).open()) {
             return view.filesWithoutBlobs().stream()
-                    .filter(file -> file.name().matches("MANIFEST|" + side.newest(1).file()))
+                    .filter(file ->
+                            file.name().matches("MANIFEST|" + side.newest(1).file()))
                     .map(CheckpointFile::identity)
                     .collect(Collectors.toSet());
         }

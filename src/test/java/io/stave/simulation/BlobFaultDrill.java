@@ -246,8 +246,8 @@ final class BlobFaultDrill {
     }
 
     /**
-     * A short process deletes the blob that it replaces, although it never loads its keydir. A reader then finds the new
-     * one, and the remembered size follows each write.
+     * A short process deletes the blob that it replaces, although it never loads its keydir. A reader then finds the
+     * new one, and the remembered size follows each write.
      */
     private void duringLoad() {
         side.settings = side.settings.withImageKeys(2);

@@ -371,7 +371,8 @@ final class InspectionDrill {
         int[] opens = {0};
         counted.onOpen = opened -> opens[0] += opened.equals("MANIFEST") ? 1 : 0;
         assertFalse(repairer.dryRun(counted).isEmpty());
-        for (String name : List.of(side.newest(0).blob(), Disks.list(side.files, ".table").get(0))) {
+        for (String name :
+                List.of(side.newest(0).blob(), Disks.list(side.files, ".table").get(0))) {
             SimulatedDirectory files = side.copy();
             files.flip(name, 10);
             ProcessDirectory process = run.host.access(files);

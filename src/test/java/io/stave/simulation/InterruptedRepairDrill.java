@@ -39,12 +39,7 @@ final class InterruptedRepairDrill {
             side.open();
             side.putAll(100);
             run.ledger.make(
-                    Check.SURVIVORS,
-                    run.inTurn(
-                            dice,
-                            drill::withManifest,
-                            drill::withoutManifest,
-                            drill::withImage));
+                    Check.SURVIVORS, run.inTurn(dice, drill::withManifest, drill::withoutManifest, drill::withImage));
         }
     }
 

@@ -78,7 +78,8 @@ final class LargeCommitDrill {
         assertFalse(store.apply(conflicting).applied());
         assertFalse(Simulation.join(store.applyAsync(conflicting)).applied());
         side.process().refusesToCreate = name -> name.endsWith(".blob");
-        assertThrows(StoreIOException.class, () -> store.apply(batch(1).put(new byte[1], new byte[2 * MAX_HEAP_BYTES])));
+        assertThrows(
+                StoreIOException.class, () -> store.apply(batch(1).put(new byte[1], new byte[2 * MAX_HEAP_BYTES])));
         assertEquals(held, side.process().held());
 
         side.process().refusesMemory = () -> {

@@ -210,7 +210,8 @@ final class LeftoverDrill {
         Disks.copy(side.files, restored, output);
         restored.damage(SegmentNames.segment(1 << 20), new byte[SegmentHeader.LENGTH + 100]);
         String renamed = SegmentNames.segment(1 << 21);
-        restored.damage(renamed, Disks.read(restored, Disks.list(restored, ".seg").get(0)));
+        restored.damage(
+                renamed, Disks.read(restored, Disks.list(restored, ".seg").get(0)));
         try (Stave store = side.open(restored)) {
             assertTrue(store.health().describe().contains(output), store.health()::describe);
             IntStream.range(0, 30).forEach(i -> store.put(new byte[1], new byte[400]));

@@ -187,7 +187,8 @@ final class LogRepairDrill {
             files.damage(first.file(), Arrays.copyOf(Disks.read(files, first.file()), from));
             Disks.deleteIf(from == SegmentHeader.LENGTH, files, first.file());
             assertEquals(
-                    List.of(new Damage.Range(from, records.get(records.size() - 1).end())),
+                    List.of(new Damage.Range(
+                            from, records.get(records.size() - 1).end())),
                     repairer.repair(files).damages().get(0).lost());
         }
     }

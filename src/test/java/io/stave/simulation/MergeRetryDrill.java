@@ -52,7 +52,8 @@ final class MergeRetryDrill {
                             drill::skipUnreadable,
                             drill::awaitSpace,
                             drill::cancel,
-                            () -> run.inTurn(dice, drill::duringCheckpoint, drill::failStepByStep).run(),
+                            () -> run.inTurn(dice, drill::duringCheckpoint, drill::failStepByStep)
+                                    .run(),
                             drill::refuseHints,
                             drill::warnOfSlowDeletions));
             side.check();

@@ -29,8 +29,8 @@ import java.util.Map;
 import java.util.stream.IntStream;
 
 /**
- * A power cut may keep any subset of the unsynced changes of a directory. So each change that another one depends on
- * is followed by an fsync of the directory, in the order that the table of crash points gives.
+ * A power cut may keep any subset of the unsynced changes of a directory. So each change that another one depends on is
+ * followed by an fsync of the directory, in the order that the table of crash points gives.
  */
 final class NameOrderDrill {
 

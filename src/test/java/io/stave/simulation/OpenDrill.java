@@ -155,7 +155,8 @@ final class OpenDrill {
         String torn = blobs.get(0);
         side.files.damage(torn, new byte[10]);
         side.files.damage("MERGED.tmp", new byte[10]);
-        List<String> leftovers = Stream.concat(blobs.stream(), Stream.of("MERGED.tmp")).toList();
+        List<String> leftovers =
+                Stream.concat(blobs.stream(), Stream.of("MERGED.tmp")).toList();
         List<String> undeletable = List.of(blobs.get(1), "MERGED.tmp");
         side.atOpen = process -> process.refusesToDelete = undeletable::contains;
         assertEquals(List.of(torn, blobs.get(2)), reportedAmong(leftovers));

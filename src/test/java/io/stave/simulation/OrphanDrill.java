@@ -93,8 +93,8 @@ final class OrphanDrill {
         process.onNameChange = () -> states.add(Disks.afterCut(side.files));
         Engine.open(
                         process,
-                        side.options.recoveryProgress((phase, done, total) ->
-                                atProgress.add(side.files.afterCrash(CrashState.syncedOnly()))),
+                        side.options.recoveryProgress(
+                                (phase, done, total) -> atProgress.add(side.files.afterCrash(CrashState.syncedOnly()))),
                         side.settings)
                 .close();
         SimulatedDirectory recovered = atProgress.get(atProgress.size() - 1);
@@ -179,7 +179,9 @@ final class OrphanDrill {
         SimulatedDirectory earlier = side.copy();
         side.files.damage("MANIFEST.tmp", new byte[10]);
         side.open();
-        assertEquals(MergedFile.read(earlier).generation(), MergedFile.read(side.files).generation());
+        assertEquals(
+                MergedFile.read(earlier).generation(),
+                MergedFile.read(side.files).generation());
         side.delete(1);
         side.store().merge();
         side.close();
@@ -216,11 +218,13 @@ final class OrphanDrill {
     private void acceptInputsOfEarlyRelease() {
         List<String> inputs = killAfterMerge();
         Disks.delete(side.files, MergedFile.NAME);
-        Disks.editManifest(side.files, manifest -> manifest.withHistory(History.NONE)
-                .withRetention(null)
-                .withSegments(manifest.segments().stream()
-                        .filter(ListedSegment::isSealed)
-                        .toList()));
+        Disks.editManifest(
+                side.files,
+                manifest -> manifest.withHistory(History.NONE)
+                        .withRetention(null)
+                        .withSegments(manifest.segments().stream()
+                                .filter(ListedSegment::isSealed)
+                                .toList()));
         side.open();
         side.check();
         assertTrue(inputs.stream().noneMatch(side.files::has));

@@ -142,7 +142,8 @@ final class RecordDrill {
         try (ReadOnlyStave reader = run.host.openReadOnly(side.files)) {
             assertEquals(KEYS, reader.stats().keys());
             Stored last = damaged.get(1);
-            long third = side.newest(4).record().offset() - damaged.get(0).record().offset();
+            long third =
+                    side.newest(4).record().offset() - damaged.get(0).record().offset();
             assertEquals(List.of(third, length - last.record().offset()), walk(reader, KEYS - 2));
             side.files.flip(DamagedFiles.hint(last.file()), 0);
             assertEquals(List.of(length - damaged.get(0).record().offset()), walk(reader, 3));

@@ -40,7 +40,8 @@ final class ReliefDrill {
                     run.inTurn(
                             dice,
                             drill::refusedPut,
-                            () -> run.inTurn(dice, drill::garbageInTheLog, drill::retainedDeletes).run(),
+                            () -> run.inTurn(dice, drill::garbageInTheLog, drill::retainedDeletes)
+                                    .run(),
                             drill::shrinkAll,
                             () -> drill.borrow(true),
                             () -> drill.borrow(false),

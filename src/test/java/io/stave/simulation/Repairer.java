@@ -40,7 +40,8 @@ record Repairer(Simulation run, SideStore side) {
     }
 
     RepairPlan repair(ProcessDirectory process, SimulatedDirectory files, SimulatedDirectory... backups) {
-        List<ProcessDirectory> sources = Stream.of(backups).map(run.host::access).toList();
+        List<ProcessDirectory> sources =
+                Stream.of(backups).map(run.host::access).toList();
         List<Generation> generations = IntStream.range(0, backups.length)
                 .mapToObj(i -> new Generation("backup " + i, sources.get(i)))
                 .toList();

@@ -17,6 +17,9 @@ record Scenario(long seed, Configuration configuration, Set<Operation> operation
     /** The other runs are drills, which are much shorter. */
     private static final int RUNS_PER_FULL_RUN = 12;
 
+    /** This many consecutive seeds run every drill. */
+    static final int CYCLE = Operation.DRILLS.size() * RUNS_PER_FULL_RUN / (RUNS_PER_FULL_RUN - 1) + 1;
+
     private static final int FOCUSED_OPERATIONS = 4;
 
     /** Some operations need configurations that exclude each other. */

@@ -148,7 +148,8 @@ final class ScrubDrill implements StoreListener {
     private void changeFiles() {
         open(PERIOD);
         run.idle(Duration.ofSeconds(5));
-        String missing = run.either(dice) ? side.newest(50).file() : side.newest(1).blob();
+        String missing =
+                run.either(dice) ? side.newest(50).file() : side.newest(1).blob();
         side.process().refusesToCreate = name -> name.endsWith(".seg.tmp"); // or it would be restored
         side.put(0, 10);
         side.store().setExpiry(side.keys.key(2), Instant.ofEpochMilli(run.millis() + 1_000));

@@ -113,7 +113,8 @@ final class ScrubStepDrill implements StoreListener {
         String segment = side.newest(4).file();
         String replaced = side.newest(0).blob();
         String expired = side.newest(1).blob();
-        side.store().setExpiry(side.keys.key(1), Instant.ofEpochMilli(run.millis()).plusSeconds(3_600));
+        side.store()
+                .setExpiry(side.keys.key(1), Instant.ofEpochMilli(run.millis()).plusSeconds(3_600));
         beforeStep = file -> {
             if (file.equals(segment)) {
                 Simulation.join(run.scheduler.start(() -> side.mergeSegmentsOf(4)));
@@ -129,7 +130,8 @@ final class ScrubStepDrill implements StoreListener {
         };
         startScrub(PERIOD, 1 << 10);
         awaitPass();
-        Stream.of(segment, replaced, expired).forEach(file -> assertEquals(1, timesOf(file).size(), file));
+        Stream.of(segment, replaced, expired)
+                .forEach(file -> assertEquals(1, timesOf(file).size(), file));
         assertEquals(List.of(), heard);
     }
 
@@ -141,7 +143,10 @@ final class ScrubStepDrill implements StoreListener {
         run.scheduler.await(() -> !steps.isEmpty());
         side.put(0, side.value(10), SideStore.SYNC);
         for (int key = 1; key <= 2; key++) {
-            side.store().setExpiry(side.keys.key(key), Instant.ofEpochMilli(run.millis()).plusSeconds(3_600));
+            side.store()
+                    .setExpiry(
+                            side.keys.key(key),
+                            Instant.ofEpochMilli(run.millis()).plusSeconds(3_600));
             side.files.flip(blobs.get(key), BLOB_LENGTH);
         }
         Disks.delete(side.files, blobs.get(3));

@@ -194,8 +194,9 @@ final class SealDrill {
         run.idle(Duration.ofSeconds(20));
         long released =
                 reserved - (side.files.free() - side.store().health().disk().spareBytes());
-        int written =
-                hints.stream().mapToInt(hint -> Disks.read(side.files, hint).length).sum();
+        int written = hints.stream()
+                .mapToInt(hint -> Disks.read(side.files, hint).length)
+                .sum();
         assertEquals(written, released, written / 3.0, "the bytes that were reserved for hints");
     }
 

@@ -151,7 +151,8 @@ final class SegmentCopyDrill {
             SimulatedDirectory files = side.copyWithout("MANIFEST", "MERGED", DamagedFiles.hint(first.file()));
             files.damage(
                     first.file(),
-                    Arrays.copyOf(Disks.read(files, first.file()), first.record().offset()));
+                    Arrays.copyOf(
+                            Disks.read(files, first.file()), first.record().offset()));
             Disks.deleteIf(isMissing, files, first.file());
             side.newest(1).damageIn(files);
             assertCopies(5, files, backup);

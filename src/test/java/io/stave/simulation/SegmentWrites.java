@@ -54,7 +54,9 @@ final class SegmentWrites {
         InvocationHandler handler = (proxy, method, arguments) -> {
             try {
                 Object result = method.invoke(directory, arguments);
-                if (!created && result instanceof WritableFile file && file.name().endsWith(".seg")) {
+                if (!created
+                        && result instanceof WritableFile file
+                        && file.name().endsWith(".seg")) {
                     created = true;
                     return new Watched(file);
                 }
@@ -103,7 +105,8 @@ final class SegmentWrites {
         private Call begin(Kind kind, long from, long length) throws IOException {
             int until = (int) (from + length);
             boolean overZeros = zeros.get((int) from, until).cardinality() == length;
-            Call call = new Call(kind, (int) from, until, overZeros, Thread.currentThread().getName());
+            Call call = new Call(
+                    kind, (int) from, until, overZeros, Thread.currentThread().getName());
             gate.pass(call);
             return call;
         }

@@ -21,9 +21,11 @@ class StoreSimulationTest {
     private static final long FIRST_SEED = 1_000 * TestProperties.seed(1);
 
     /** CI derives this from the commit, so that it keeps trying new runs. */
-    static final long FRESH_SEED = TestProperties.number("stave.simulation.seed", FIRST_SEED + 500);
+    static final long FRESH_SEED = TestProperties.number("stave.simulation.seed", FIRST_SEED + 2_000);
 
-    private static final int RUNS = System.getProperty("proof") == null ? 450 : 4000;
+    private static final boolean PROOF = System.getProperty("proof") != null;
+    private static final int FIXED_RUNS = PROOF ? 2000 : Scenario.CYCLE;
+    private static final int FRESH_RUNS = PROOF ? 2000 : 225;
 
     /** Each of these is reached by at least a fifth of the runs that are not drills. */
     private static final Set<Milestone> COMMON = EnumSet.of(
@@ -39,10 +41,13 @@ class StoreSimulationTest {
     @Tag("proof")
     void storeKeepsItsPromises() {
         Campaign campaign = new Campaign();
-        LongStream.range(FIRST_SEED, FIRST_SEED + RUNS / 2).forEach(campaign::run);
-        LongStream.range(FRESH_SEED, FRESH_SEED + RUNS / 2).forEach(campaign::run);
+        LongStream.range(FIRST_SEED, FIRST_SEED + FIXED_RUNS).forEach(campaign::run);
+        LongStream.range(FRESH_SEED, FRESH_SEED + FRESH_RUNS).forEach(campaign::run);
         assertEquals(
-                List.of(), campaign.missing().stream().filter(COMMON::contains).toList());
+                List.of(),
+                campaign.missing().stream()
+                        .filter(kind -> COMMON.contains(kind) || Operation.DRILLS.contains(kind))
+                        .toList());
     }
 
     @Test

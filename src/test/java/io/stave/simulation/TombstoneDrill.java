@@ -45,7 +45,8 @@ final class TombstoneDrill implements StoreListener {
                     run.inTurn(
                             dice,
                             drill::withoutHint,
-                            () -> run.inTurn(dice, drill::falseMatches, drill::deletedPut).run(),
+                            () -> run.inTurn(dice, drill::falseMatches, drill::deletedPut)
+                                    .run(),
                             drill::expiredPut,
                             drill::plan,
                             drill::damagedInput));

@@ -42,7 +42,8 @@ public interface CrashState {
 
     /** Of the unsynced operations, keeps only the last. */
     static CrashState lastOnly() {
-        return named("lastOnly", (op, position, count) -> position == count - 1 ? Survival.whole() : Survival.dropped());
+        return named(
+                "lastOnly", (op, position, count) -> position == count - 1 ? Survival.whole() : Survival.dropped());
     }
 
     /** Keeps the first n unsynced operations. */
