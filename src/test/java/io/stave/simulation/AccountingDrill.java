@@ -44,7 +44,8 @@ final class AccountingDrill {
                             drill::drops,
                             drill::dropOnFullDisk,
                             drill::otherCommits,
-                            drill::ownFiles));
+                            drill::ownFiles,
+                            drill::readingDuringBlob));
         }
     }
 
@@ -160,6 +161,23 @@ final class AccountingDrill {
                     side.records(side.files, log).stream().noneMatch(record -> record.sequence() > last),
                     "the drop shares a segment with its keys");
         }
+    }
+
+    /** A blob's space is gone for later puts, even if another call has found it free while the blob was written. */
+    private void readingDuringBlob() {
+        side.options = side.options.blobThreshold(3_000);
+        side.open();
+        volume.fillUntil(20_000);
+        side.reopen();
+        side.put(1, 10); // the log now relies on this reading for half of the spare bytes
+        side.process().refusesToCreate = name -> {
+            if (name.endsWith(".blob")) {
+                side.store().openWriter(side.keys.key(1)).expect(1).close();
+            }
+            return false;
+        };
+        side.put(0, (int) spare() - 1_000);
+        assertNotNull(SmallVolume.refusal(() -> IntStream.range(1, 5).forEach(key -> side.put(key, 500))));
     }
 
     /** What a commit frees counts also if it is long or replaces a pending put. A new expiry does not free a blob. */

@@ -135,7 +135,9 @@ public final class Blobs {
                 int unused = output.write(index, BlobOutput.onHeap(value.slice(value.position() + at, length)));
                 at += length;
             }
-            return output.finish(value.remaining());
+            BlobReference blob = output.finish(value.remaining());
+            space.recount();
+            return blob;
         } catch (IOException e) {
             delete(output.id());
             throw failed("writing a blob", e);

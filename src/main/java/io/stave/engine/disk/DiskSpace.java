@@ -419,6 +419,11 @@ public final class DiskSpace {
         checkBlob(0, bytes, 0);
     }
 
+    /** Takes a reading after a long file is written, since any other during that time was too high. Thread-safe. */
+    public void recount() throws IOException {
+        long unused = freeFor(0, shares());
+    }
+
     /**
      * Like {@link #checkFile}, for the next chunk of a value of unknown length. Such a value stops early, or it would
      * fail other puts with all the space that it holds until it is refused.
