@@ -167,7 +167,7 @@ final class AccountingDrill {
     private void readingDuringBlob() {
         side.options = side.options.blobThreshold(3_000);
         side.open();
-        volume.fillUntil(20_000);
+        volume.fillUntil(40_000);
         side.reopen();
         side.put(1, 10); // the log now relies on this reading for half of the spare bytes
         side.process().refusesToCreate = name -> {
