@@ -11,6 +11,10 @@ import io.stave.MergePolicy;
 import io.stave.Snapshot;
 import io.stave.StoreFailedException;
 import io.stave.WriteOptions;
+import io.stave.backup.repository.DirectoryTarget;
+import io.stave.backup.repository.Repository;
+import io.stave.backup.repository.StoreBackup;
+import io.stave.engine.backup.CheckpointView;
 import io.stave.engine.common.ScrubSettings;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.SegmentHeader;
@@ -18,7 +22,10 @@ import io.stave.engine.format.segment.SegmentLink;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.segments.StoreFiles;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -61,6 +68,7 @@ final class DeletionDrill {
                             drill::crashDuringRestore,
                             drill::loseBeforeCheckpoint,
                             drill::loseInputOfMerge,
+                            drill::backUpDuringRestore,
                             drill::closeStoppedStore));
         }
     }
@@ -305,20 +313,57 @@ final class DeletionDrill {
         assertDurable();
     }
 
-    /** A merge that has failed to read a deleted segment takes it as soon as it is back. */
+    /** A merge that meets a deleted or replaced segment does not blame the disk, and takes it as soon as it is back. */
     private void loseInputOfMerge() {
         side.options = side.options.mergePolicy(MergePolicy.automatic());
         fill();
         side.process().refusesToWrite = name -> name.endsWith(".seg.tmp");
         String segment = deleteSegmentOf(0);
+        if (run.either(dice)) {
+            Disks.moveIn(side.files, segment, new byte[SideStore.SEGMENT_LENGTH]);
+        }
         IntStream.range(1, KEYS).forEach(key -> side.put(key, 200));
         run.idle(Duration.ofSeconds(5));
-        assertTrue(health().contains("cannot read " + segment), this::health);
+        assertFalse(health().contains("merging in the background"), this::health);
+        assertEquals(0, side.stats().damage().found());
         side.process().refusesToWrite = name -> false;
         run.idle(CHECK);
         assertEquals(List.of(), side.store().health().problems());
         assertFalse(side.files.has(segment), "the restored segment is not merged");
         assertDurable();
+    }
+
+    /** A backup whose first attempt misses a segment does not report damage once that is back. */
+    private void backUpDuringRestore() {
+        fill();
+        side.process().refusesToWrite = name -> name.endsWith(".seg.tmp");
+        String segment = deleteSegmentOf(0);
+        CheckpointView.Source own = ((CheckpointView.OpenStore) side.store()).views();
+        CheckpointView.Source source = new CheckpointView.Source() {
+            @Override
+            public Path path() {
+                return own.path();
+            }
+
+            @Override
+            public CheckpointView open() throws IOException {
+                return own.open();
+            }
+
+            @Override
+            public boolean recheck(String file) {
+                boolean cleared = own.recheck(file);
+                side.process().refusesToWrite = name -> false;
+                run.scheduler.await(() -> side.files.has(segment));
+                return cleared;
+            }
+        };
+        List<String> warnings = new ArrayList<>();
+        try (Repository repository =
+                Repository.open(new DirectoryTarget(new SimulatedTree().access(side.process())), "backups", true)) {
+            StoreBackup.create(repository, source, Duration.ZERO, (done, total) -> {}, warnings::add);
+        }
+        assertEquals(List.of(), warnings);
     }
 
     /** A stopped store restores nothing, so its close names what is lost with it. */

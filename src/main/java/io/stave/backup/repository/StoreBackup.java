@@ -46,6 +46,9 @@ public final class StoreBackup {
     /** The names of the files that were found to be damaged, and of those without an intact copy. */
     private final Set<String> reported = new TreeSet<>();
 
+    /** Those of them that are not damaged on the disk after all. */
+    private final Set<String> cleared = new TreeSet<>();
+
     private final Set<String> unresolved = new TreeSet<>();
 
     private StoreBackup(
@@ -130,8 +133,8 @@ public final class StoreBackup {
         boolean news = false;
         for (String path : damage.paths()) {
             String name = path.substring(Backup.STORE.length());
-            if (reported.add(name)) {
-                source.recheck(name);
+            if (reported.add(name) && source.recheck(name)) {
+                cleared.add(name);
             }
             news |= !damage.problem().isEmpty() && unresolved.add(name);
         }
@@ -176,6 +179,7 @@ public final class StoreBackup {
     }
 
     private void warnOfDamage() {
+        reported.removeAll(cleared);
         if (!reported.isEmpty()) {
             warnings.accept("the backup is complete, but the store's disk has damage in " + String.join(", ", reported)
                     + ". Check the disk, and run 'stave verify' on the store");

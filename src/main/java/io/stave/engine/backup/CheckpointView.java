@@ -1,5 +1,6 @@
 package io.stave.engine.backup;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.stave.CheckpointFile;
 import io.stave.engine.format.blob.BlobNames;
 import io.stave.engine.format.blob.BlobReference;
@@ -46,8 +47,15 @@ public final class CheckpointView extends ReadOnlyFiles {
         /** Returns a view with every durable write that was acknowledged before the call. */
         CheckpointView open() throws IOException;
 
-        /** Reports a damaged file to the store, which removes it if only dead records are affected. */
-        default void recheck(String file) {}
+        /**
+         * Reports a damaged file to the store, which removes it if only dead records are affected.
+         *
+         * @return whether the store has found its own copy intact, or is restoring it after a deletion
+         */
+        @CanIgnoreReturnValue
+        default boolean recheck(String file) {
+            return false;
+        }
     }
 
     /** A store that this process has open. Closing it ends its views. */

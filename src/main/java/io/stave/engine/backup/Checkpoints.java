@@ -318,9 +318,10 @@ public final class Checkpoints implements CheckpointView.Source {
     }
 
     @Override
-    public void recheck(String file) {
+    public boolean recheck(String file) {
         ensureOpen();
-        Verdict unused = damage.recheck(file);
+        Verdict verdict = damage.recheck(file);
+        return verdict == Verdict.INTACT || verdict == Verdict.LOST;
     }
 
     /** Fixes a point in time and pins its files, which the caller reads in place. It holds up nothing else. */

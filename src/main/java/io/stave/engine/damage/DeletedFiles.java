@@ -148,7 +148,8 @@ public final class DeletedFiles {
 
     private static String describeLoss(List<Segment> lost) {
         return "Another program has deleted or replaced " + names(lost) + ", and the store has closed without restoring"
-                + " that. Run 'stave repair', with --from=BACKUPS if you have any.";
+                + " that. Run 'stave repair', with --from=BACKUPS if you have any. If its directory is gone, run"
+                + " 'stave backup restore'.";
     }
 
     /** Returns the delay until the next attempt, or 0. No merge may run, since it would release the mapping. */

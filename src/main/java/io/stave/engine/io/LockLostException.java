@@ -36,7 +36,7 @@ public final class LockLostException extends IOException implements Advice {
     public String advice() {
         return directoryDeleted
                 ? "Do not close it yet, because this process may have the only copy of its data. First copy its entries"
-                        + " into another store."
+                        + " into another store. If it is closed already, restore a backup."
                 : "If its segments were deleted or replaced too, first copy its entries into another store. Then close"
                         + " it, and open it again once no other process writes to it.";
     }

@@ -376,11 +376,16 @@ public final class BackgroundMerge {
         }
         relief.reclaimed(counters.bytesReclaimed());
         withoutGain.addAll(counters.withoutGain);
-        counters.unreadable.forEach(id -> exclude(id, UNREADABLE));
+        counters.unreadable.forEach(id -> exclude(id, isLost(id) ? "it has yet to be restored" : UNREADABLE));
         if (counters.bytesReclaimed() > 0
                 || store.space.longSegments().toSplit().size() < toSplit) {
             gainfulRounds.incrementAndGet();
         }
+    }
+
+    /** Health reports such a segment by itself, and the disk is not to blame. */
+    private boolean isLost(long id) {
+        return store.segments.list().stream().anyMatch(segment -> segment.id() == id && store.segments.isLost(segment));
     }
 
     /** Plans a round. Reclaiming garbage takes precedence over compressing or decompressing. */

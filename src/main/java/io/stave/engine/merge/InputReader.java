@@ -111,6 +111,9 @@ final class InputReader implements Closeable {
      * @param entry the live record that is corrupt, or null if the input is scanned for lack of a hint
      */
     UnmergeableSegmentException damaged(Segment input, CorruptionException e, @Nullable KeyEntry entry) {
+        if (context.store().segments.isLost(input)) { // it has read another program's file, not the store's
+            return new UnmergeableSegmentException(input, null);
+        }
         String remedy = entry == null
                 ? "Then close the store, and run 'stave repair'."
                 : "'stave verify' names the affected keys: put them again or delete them.";
