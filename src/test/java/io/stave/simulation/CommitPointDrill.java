@@ -16,6 +16,7 @@ import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.repair.Damage;
 import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +34,9 @@ final class CommitPointDrill {
     private final Simulation run;
     private final Dice dice;
     private final SideStore side;
+
+    /** What has led to each state, for the report of a failure. */
+    private final Map<SimulatedDirectory, String> cuts = new IdentityHashMap<>();
 
     private CommitPointDrill(Simulation run, Dice dice, SideStore side) {
         this.run = run;
@@ -62,14 +66,25 @@ final class CommitPointDrill {
     /** Returns the states that the action of this process may leave. */
     private List<SimulatedDirectory> record(ProcessDirectory process, SimulatedDirectory files, Runnable action) {
         List<SimulatedDirectory> states = new ArrayList<>();
-        process.onNameChange = () -> states.add(Disks.afterCut(files));
+        process.onNameChange = () -> states.add(cut(files));
         action.run();
         process.onNameChange = () -> {};
         states.add(files.afterCrash(CrashState.syncedOnly()));
         return states;
     }
 
+    private SimulatedDirectory cut(SimulatedDirectory files) {
+        SimulatedDirectory state = Disks.afterCut(files);
+        cuts.put(state, "a power cut that keeps only the last of " + files.unsynced());
+        return state;
+    }
+
+    private void log(SimulatedDirectory state) {
+        run.log("continue after " + cuts.getOrDefault(state, "a power cut that keeps nothing unsynced"));
+    }
+
     private void assertOpens(SimulatedDirectory state, long[] expected) {
+        log(state);
         try (Stave store = side.open(Disks.copy(state))) {
             side.assertHolds(store, expected);
             assertEquals(List.of(), store.health().problems());
@@ -87,10 +102,11 @@ final class CommitPointDrill {
     private void append() {
         side.store().sync();
         Map<SimulatedDirectory, long[]> states = new LinkedHashMap<>();
-        side.process().onNameChange = () -> states.put(Disks.afterCut(side.files), side.versions.clone());
+        side.process().onNameChange = () -> states.put(cut(side.files), side.versions.clone());
         IntStream.range(0, KEYS).forEach(key -> side.put(key, side.value(dice.of(400, 400, BLOB_LENGTH)), SYNC));
         side.close();
         states.forEach((state, acknowledged) -> {
+            log(state);
             try (Stave store = side.open(state)) {
                 for (int key = 0; key < KEYS; key++) {
                     assertTrue(side.read(store, key) >= acknowledged[key], "a write of key " + key + " is lost");

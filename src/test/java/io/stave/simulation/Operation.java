@@ -157,7 +157,7 @@ enum Operation {
     SWEEP_DRILL(3, SweepDrill::run),
     ROLL_DRILL(2, RollDrill::run),
     QUARANTINE_DRILL(2, QuarantineDrill::run),
-    DELETION_DRILL(6, DeletionDrill::run),
+    DELETION_DRILL(7, DeletionDrill::run),
     IO_ERROR_DRILL(3, IoErrorDrill::run),
     CANCEL_DRILL(1, CancelDrill::run),
     BACKUP_VIEW_DRILL(3, BackupViewDrill::run),
@@ -236,6 +236,15 @@ enum Operation {
         this.percentOfRuns = percentOfRuns;
         this.weight = weight;
         this.action = action;
+    }
+
+    /** Accepts the name of a drill's class too, such as {@code GapDrill}. */
+    static Operation named(String name) {
+        return Stream.of(values())
+                .filter(operation -> operation.name().replace("_", "").equalsIgnoreCase(name.replace("_", "")))
+                .findAny()
+                .orElseThrow(() -> new IllegalArgumentException(
+                        "stave.simulation.only must be one of " + List.of(values()) + ", got '" + name + "'"));
     }
 
     boolean isDrill() {

@@ -1,6 +1,7 @@
 package io.stave.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.engine.support.TestProperties;
 import java.util.List;
@@ -20,6 +21,7 @@ class StoreSimulationCampaign {
     @Test
     void noSeedFails() {
         long limit = TestProperties.number("stave.test.seconds", 0);
+        assertTrue(limit >= 0, "stave.test.seconds must not be negative");
         long seconds = limit > 0 ? limit : 60;
         long first = TestProperties.seed(new Random().nextLong() >>> 16);
         Operation only = selected();
@@ -34,18 +36,20 @@ class StoreSimulationCampaign {
                 System.out.println(campaign);
             }
         }
-        System.out.print(campaign.ledger);
+        if (only == null) {
+            System.out.print(campaign.ledger);
+        }
         System.out.println(campaign);
         if (only == null && seconds >= SECONDS_TO_REACH_EVERYTHING) {
             assertEquals(List.of(), campaign.missing(), "the checks, milestones and operations that are too rare");
-        } else {
-            System.out.println("Rare or missing, which fails only a whole campaign of " + SECONDS_TO_REACH_EVERYTHING
-                    + " s or more: " + (only == null ? campaign.missing() : "all that other operations reach"));
+        } else if (only == null) {
+            System.out.println("Rare or missing, which fails only a campaign of " + SECONDS_TO_REACH_EVERYTHING
+                    + " s or more: " + campaign.missing());
         }
     }
 
     private static @Nullable Operation selected() {
         String name = System.getProperty("stave.simulation.only");
-        return name == null ? null : Operation.valueOf(name);
+        return name == null ? null : Operation.named(name);
     }
 }

@@ -97,6 +97,13 @@ class StoreSimulationTest {
     }
 
     @Test
+    void operationIsSelectedByItsNameOrThatOfItsDrill() {
+        assertEquals(Operation.GAP_DRILL, Operation.named("GAP_DRILL"));
+        assertEquals(Operation.GAP_DRILL, Operation.named("GapDrill"));
+        assertThrowsExactly(IllegalArgumentException.class, () -> Operation.named("Gap"));
+    }
+
+    @Test
     void malformedNumberIsRejected() {
         System.setProperty("stave.test.malformed", "1h");
         try {

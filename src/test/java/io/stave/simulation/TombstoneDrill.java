@@ -47,6 +47,7 @@ final class TombstoneDrill implements StoreListener {
                             drill::withoutHint,
                             () -> run.inTurn(dice, drill::falseMatches, drill::deletedPut)
                                     .run(),
+                            drill::damagedHint,
                             drill::expiredPut,
                             drill::plan,
                             drill::damagedInput));
@@ -90,6 +91,20 @@ final class TombstoneDrill implements StoreListener {
         if (damaged) {
             older.damageIn(side.files);
         }
+        assertStaysDeleted();
+    }
+
+    /** Its filter matches the keys, but its entries cannot confirm that. So the tombstones stay (I6). */
+    private void damagedHint() {
+        side.putBatch(0, KEYS, 1); // so that the filter is in another block
+        side.reopen();
+        int first = KEYS / 2;
+        Stored older = side.newest(KEYS - 1);
+        IntStream.range(first, first + 5).forEach(side::delete);
+        List<Long> newer = segmentsAfter(older.sequence());
+        String hint = DamagedFiles.hint(older.file());
+        side.files.flip(hint, Disks.indexOf(side.files, hint, side.keys.key(first + 2)));
+        assertEquals(5, side.store().merge(newer).tombstonesKept());
         assertStaysDeleted();
     }
 
