@@ -50,6 +50,12 @@ final class Generations {
 
     private boolean wasReplaced;
 
+    /** The version of the newest backup, if another process has made it. That can copy writes before their fsync. */
+    private long versionFromOutside;
+
+    /** Whether a power cut has since taken such a write from the store. */
+    private boolean isBehindBackup;
+
     Generations(Simulation run) {
         this.run = run;
     }
@@ -95,7 +101,7 @@ final class Generations {
                 assertTrue(id.get() == null || listed.contains(id.get()), "a complete backup is not durable");
                 assertEquals(Map.of(), BackupVerifier.run(repository, listed, (done, total) -> {}));
             });
-            listed.stream().filter(name -> !states.containsKey(name)).forEach(name -> enter(repository, name, floor));
+            listed.stream().filter(name -> !states.containsKey(name)).forEach(name -> enter(repository, name, floor, outside));
         }
     }
 
@@ -138,8 +144,15 @@ final class Generations {
 
     private void warned(String warning) {
         run.log(warning);
-        run.ledger.make(
-                Check.GENERATION, () -> assertTrue(!knowsStore || !warning.contains("earlier version"), warning));
+        if (knowsStore && warning.contains("earlier version")) {
+            String fault = isBehindBackup ? "a lost write that a backup has" : null;
+            run.ledger.failed(Check.GENERATION, fault, warning, null);
+        }
+    }
+
+    /** Records that a crash has kept only the writes up to this version. */
+    void survived(long version) {
+        isBehindBackup |= version < versionFromOutside;
     }
 
     private @Nullable String whyRefused(Exception e) {
@@ -153,7 +166,7 @@ final class Generations {
     }
 
     /** A backup holds one state, which has all writes that were acknowledged before it. */
-    private void enter(Repository repository, String id, long floor) {
+    private void enter(Repository repository, String id, long floor, boolean outside) {
         long from = run.millis();
         Observation seen = read(id, restore(repository, id));
         long to = run.millis();
@@ -172,6 +185,8 @@ final class Generations {
         } else {
             states.put(id, state);
             knowsStore = true;
+            versionFromOutside = outside ? repository.read(id).version() : 0;
+            isBehindBackup = false;
         }
     }
 

@@ -45,6 +45,7 @@ final class Survivors {
         try (ReadOnlyStave copy = run.host.openBeforeAnyExpiry(files)) {
             long version = Math.max(copy.version(), history.durable());
             run.log("the writes up to v" + version + " have survived");
+            run.generations.survived(version);
             if (history.isRestarted()) {
                 history.opened(version);
             } else if (version < history.lastVersion()) {

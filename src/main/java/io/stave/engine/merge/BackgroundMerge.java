@@ -22,8 +22,9 @@ import java.time.ZoneId;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
@@ -72,7 +73,7 @@ public final class BackgroundMerge {
     private final Map<Long, TemporaryExclusion> exclusions = new HashMap<>();
 
     /** The segments whose exclusions end before the next plan. */
-    private final Set<Long> readable = ConcurrentHashMap.newKeySet();
+    private final Queue<Long> readable = new ConcurrentLinkedQueue<>();
 
     /** The inputs of the fruitless rounds since merging last made progress or was idle. */
     private final Set<Long> withoutGain = new HashSet<>();
@@ -308,8 +309,7 @@ public final class BackgroundMerge {
             return Worker.UNTIL_WOKEN;
         }
         wakeAfter = store.sizing.now() / WAKES_PER_SEGMENT;
-        for (long id : readable) {
-            readable.remove(id);
+        for (Long id = readable.poll(); id != null; id = readable.poll()) {
             exclusions.remove(id);
         }
         long loans = merger.loans();
