@@ -101,7 +101,9 @@ final class Generations {
                 assertTrue(id.get() == null || listed.contains(id.get()), "a complete backup is not durable");
                 assertEquals(Map.of(), BackupVerifier.run(repository, listed, (done, total) -> {}));
             });
-            listed.stream().filter(name -> !states.containsKey(name)).forEach(name -> enter(repository, name, floor, outside));
+            listed.stream()
+                    .filter(name -> !states.containsKey(name))
+                    .forEach(name -> enter(repository, name, floor, outside));
         }
     }
 
