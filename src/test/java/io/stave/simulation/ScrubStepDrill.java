@@ -40,6 +40,7 @@ final class ScrubStepDrill implements StoreListener {
     private final List<Step> steps = new ArrayList<>();
 
     private Consumer<String> beforeStep = file -> {};
+    private boolean opening;
 
     private record Step(String file, long millis) {}
 
@@ -73,6 +74,7 @@ final class ScrubStepDrill implements StoreListener {
 
     private void opened(String file) {
         if (runsOn("stave-scrub") && (file.endsWith(".seg") || file.endsWith(".blob"))) {
+            run.scheduler.await(() -> !opening); // some cases call the store from here
             steps.add(new Step(file, run.millis()));
             beforeStep.accept(file);
         }
@@ -90,7 +92,9 @@ final class ScrubStepDrill implements StoreListener {
         side.settings = side.settings.withScrub(new ScrubSettings(0, stepBytes));
         side.close();
         steps.clear();
+        opening = true;
         side.open();
+        opening = false;
     }
 
     private void awaitPass() {
