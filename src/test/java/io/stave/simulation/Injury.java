@@ -157,6 +157,7 @@ final class Injury {
             delete(hint);
         }
         mayHaveLostDrop |= Disks.list(files, hint).isEmpty() || run.repairs.hasDamagedCache(hint) || losesManifest;
+        mayHaveLostDrop = mayHaveLostDrop || !Disks.isSealed(files, name); // a repair ignores its hint
         // Nothing can show that the end of the log is missing, unless a hint or the MANIFEST describes it.
         if (dice.oneIn(5)
                 && !Disks.list(files, hint).isEmpty()
