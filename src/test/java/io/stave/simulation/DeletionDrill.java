@@ -68,6 +68,7 @@ final class DeletionDrill {
                             drill::crashDuringRestore,
                             drill::loseBeforeCheckpoint,
                             drill::loseInputOfMerge,
+                            drill::loseSegmentUnderTombstone,
                             drill::backUpDuringRestore,
                             drill::closeStoppedStore));
         }
@@ -330,6 +331,23 @@ final class DeletionDrill {
         run.idle(CHECK);
         assertEquals(List.of(), side.store().health().problems());
         assertFalse(side.files.has(segment), "the restored segment is not merged");
+        assertDurable();
+    }
+
+    /** Without a hint, the merge scans the file for the key of the tombstone. That must stay. */
+    private void loseSegmentUnderTombstone() {
+        fill();
+        String segment = side.newest(0).file();
+        side.delete(0);
+        side.seal();
+        long tombstone = side.newest(0).segmentId();
+        delete(List.of(segment, segment.replace(".seg", ".hint")));
+        Disks.moveIn(side.files, segment, new byte[SideStore.SEGMENT_LENGTH]);
+        side.process().refusesToWrite = name -> name.startsWith(segment);
+        side.store().merge(List.of(tombstone));
+        assertEquals(0, side.stats().damage().found());
+        side.process().refusesToWrite = name -> false;
+        side.close();
         assertDurable();
     }
 

@@ -199,7 +199,7 @@ public final class DamageMonitor {
 
     /** A failure counts only if the file is still in use afterwards, since a merge or a write may have deleted it. */
     private Verdict verify(String file) {
-        boolean wasLost = isLost(file); // it may be restored during the read
+        boolean wasLost = store.segments.isLost(file); // it may be restored during the read
         try {
             Verdict verdict = read(file);
             if (verdict == Verdict.INTACT) {
@@ -210,7 +210,7 @@ public final class DamageMonitor {
             if (!isInUse(file)) {
                 return Verdict.GONE;
             }
-            if (wasLost || isLost(file)) {
+            if (wasLost || store.segments.isLost(file)) {
                 damage.add(e); // so that the next tick finds it
                 return Verdict.LOST;
             }
@@ -242,11 +242,6 @@ public final class DamageMonitor {
         }
         SegmentVerifier.scan(store.directory, segment.listed(), record -> ensureOpen());
         return Verdict.INTACT;
-    }
-
-    private boolean isLost(String file) {
-        Segment segment = store.segments.named(file);
-        return segment != null && store.segments.isLost(segment);
     }
 
     private boolean isInUse(String file) {

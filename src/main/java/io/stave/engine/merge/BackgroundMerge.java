@@ -13,6 +13,7 @@ import io.stave.engine.common.Worker;
 import io.stave.engine.disk.DiskSpace.MergeRoom;
 import io.stave.engine.disk.MergeController;
 import io.stave.engine.disk.MergeController.Priority;
+import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.storage.Storage;
 import java.io.IOException;
 import java.time.Duration;
@@ -376,16 +377,13 @@ public final class BackgroundMerge {
         }
         relief.reclaimed(counters.bytesReclaimed());
         withoutGain.addAll(counters.withoutGain);
-        counters.unreadable.forEach(id -> exclude(id, isLost(id) ? "it has yet to be restored" : UNREADABLE));
+        for (long id : counters.unreadable) {
+            exclude(id, store.segments.isLost(SegmentNames.segment(id)) ? "it has yet to be restored" : UNREADABLE);
+        }
         if (counters.bytesReclaimed() > 0
                 || store.space.longSegments().toSplit().size() < toSplit) {
             gainfulRounds.incrementAndGet();
         }
-    }
-
-    /** Health reports such a segment by itself, and the disk is not to blame. */
-    private boolean isLost(long id) {
-        return store.segments.list().stream().anyMatch(segment -> segment.id() == id && store.segments.isLost(segment));
     }
 
     /** Plans a round. Reclaiming garbage takes precedence over compressing or decompressing. */

@@ -107,10 +107,16 @@ final class MergeJob {
         Set<Segment> merged = Set.copyOf(inputs);
         List<Segment> others =
                 live.stream().filter(segment -> !merged.contains(segment)).toList();
-        this.rule = new TombstoneRule(context.store().hash, others, context.store().events::corruption, work -> {
+        this.rule = new TombstoneRule(context.store().hash, others, this::reportUnlessLost, work -> {
             unspentRuleWork -= work;
             progress.advance(work);
         });
+    }
+
+    private void reportUnlessLost(CorruptionException damage) {
+        if (!context.store().segments.isLost(damage.file())) {
+            context.store().events.corruption(damage);
+        }
     }
 
     /**

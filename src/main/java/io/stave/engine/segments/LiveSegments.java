@@ -175,6 +175,12 @@ public final class LiveSegments {
         return segment.isFileLost() && isUnreplaced(segment) && !segment.isEmpty();
     }
 
+    /** Whether this file is that of a lost segment. Reading it then says nothing about the disk. */
+    public boolean isLost(String file) {
+        Segment segment = named(file);
+        return segment != null && isLost(segment);
+    }
+
     /** Makes a system call for each segment. */
     public List<Segment> lost() {
         return list().stream().filter(this::isLost).toList();
