@@ -147,7 +147,11 @@ final class ClockDrill {
 
     /** A put keeps the expiry that its key has at that point of the batch. */
     private void keepInBatch() {
-        Long[] expected = new Long[3];
+        Long[] expected = new Long[dice.upTo(3)];
+        IntStream.range(0, 10).forEach(i -> keepInBatch(expected));
+    }
+
+    private void keepInBatch(Long[] expected) {
         Batch earlier = new Batch();
         IntStream.range(0, 4).forEach(i -> addAny(earlier, expected, false));
         Batch batch = new Batch();

@@ -51,6 +51,7 @@ final class PurgeStepDrill {
                             drill::overtakeLargeDrops,
                             drill::overtakeBusyDrop,
                             drill::boundLongKeys,
+                            drill::boundSearchForRewrites,
                             drill::saveSpaceForDeletes,
                             drill::forceLongBounds,
                             drill::pinNothingForMerges,
@@ -202,6 +203,23 @@ final class PurgeStepDrill {
         side.store().dropRange(key.apply(30), null);
         List<Integer> tombstones = batchesOf(RecordKind.TOMBSTONE);
         assertTrue(Collections.max(tombstones) < 30, tombstones::toString);
+    }
+
+    /** Among many new keys, a step overlooks that one of its own is rewritten. Only that one gets no tombstone. */
+    private void boundSearchForRewrites() {
+        side.settings = side.settings.withDropStepKeys(STEP_KEYS);
+        side.open();
+        IntStream.of(0, 1, 200, 201, 202, 203).forEach(key -> side.put(key, 1));
+        side.seal();
+        try (Snapshot unused = side.store().snapshot()) {
+            side.drop(0, KEYS);
+            side.seal();
+            side.putBatch(2, 200, 1);
+            side.put(201, 1);
+            side.seal();
+        }
+        assertEquals(List.of(5), batchesOf(RecordKind.TOMBSTONE));
+        side.reopen();
     }
 
     /** On a full disk, the tombstones of a large drop wait for a merge. Those of a small one do not. */

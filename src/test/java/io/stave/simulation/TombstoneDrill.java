@@ -74,7 +74,9 @@ final class TombstoneDrill implements StoreListener {
 
     /** The older segment is scanned. If that fails, it may have any key. */
     private void withoutHint() {
-        boolean damaged = run.either(dice);
+        int variant = run.inTurn(3, dice);
+        boolean damaged = variant == 1;
+        boolean unreadable = variant == 2;
         side.putBatch(0, 10, 10);
         side.seal();
         Stored older = side.newest(9);
@@ -84,8 +86,11 @@ final class TombstoneDrill implements StoreListener {
         Disks.delete(side.files, DamagedFiles.hint(older.file()));
         if (damaged) {
             older.damageIn(side.files);
+        } else if (unreadable) {
+            side.process().unreadable.add(older.file());
         }
-        assertEquals(damaged ? 12 : 2, side.store().merge(newer).tombstonesKept());
+        assertEquals(damaged || unreadable ? 12 : 2, side.store().merge(newer).tombstonesKept());
+        side.process().unreadable.clear();
         run.idle(Duration.ofSeconds(1));
         assertEquals(damaged, !heard.isEmpty());
         if (damaged) {

@@ -90,6 +90,7 @@ final class UpdateDrill {
                             drill::startDuringLoad,
                             drill::mendFirst,
                             drill::replaceDamagedBlob,
+                            drill::misreadBlob,
                             drill::corruptCopy,
                             drill::readLittle));
         }
@@ -431,6 +432,18 @@ final class UpdateDrill {
             }
         };
         side.checkpoint(process, QUICK.verify(true));
+        side.assertHolds(target, side.versions);
+    }
+
+    /** The copy that fails its verification is gone, since the next update would keep it without reading it. */
+    private void misreadBlob() {
+        side.put(1, BLOB_LENGTH);
+        String blob = side.newest(1).blob();
+        side.files.flip(blob, BLOB_LENGTH);
+        assertRefusedAsDamaged(blob, QUICK.verify(true));
+        assertFalse(target.has(blob), "the checkpoint keeps a corrupt copy");
+        side.files.flip(blob, BLOB_LENGTH);
+        update(QUICK);
         side.assertHolds(target, side.versions);
     }
 
