@@ -83,6 +83,12 @@ class RandomMutantsCampaign {
                 setup,
                 outcomes.get(SETUP),
                 "the code or the time limit has changed. Delete " + journal + ", or use another seed");
+        long decided = outcomes.values().stream()
+                .filter(outcome -> outcome.startsWith(KILLED) || outcome.equals(SURVIVED))
+                .count();
+        if (decided > 0) {
+            System.out.println("Resuming after " + decided + " mutants");
+        }
     }
 
     private static long checksumOfSources() throws IOException {
@@ -185,7 +191,9 @@ class RandomMutantsCampaign {
     private synchronized void record(String name, String outcome) throws IOException {
         outcomes.put(name, outcome);
         Files.writeString(journal, name + "\t" + outcome + "\n", CREATE, APPEND);
-        System.out.println(name + "\t" + outcome);
+        if (!name.equals(SETUP) && !name.equals(END) && !outcome.equals(UNDECIDED)) {
+            System.out.println(name + "\t" + outcome);
+        }
     }
 
     private interface Job extends Callable<Void> {

@@ -115,7 +115,9 @@ final class NameOrderDrill {
         assertTrue(Disks.manifest(side.files).generation() < generation + 4, "each blob installs a MANIFEST");
     }
 
-    /** MERGED exists before the first output, and ends with the last id in use. A clean close releases the others. */
+    /**
+     * MERGED exists before the first output, and ends with the last id in use. A clean close releases the unused ids.
+     */
     private void mergeFirst() {
         fill();
         side.putBatch(0, KEYS / 2, 10);

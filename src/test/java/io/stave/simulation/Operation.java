@@ -2,9 +2,11 @@ package io.stave.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.cli.Suggestion;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
@@ -169,7 +171,7 @@ enum Operation {
     MERGE_IO_DRILL(2, MergeIoDrill::run),
     POSTPONE_DRILL(2, PostponeDrill::run),
     OPEN_DRILL(2, OpenDrill::run),
-    PURGE_STEP_DRILL(4, PurgeStepDrill::run),
+    PURGE_STEP_DRILL(5, PurgeStepDrill::run),
     IMAGE_LOAD_DRILL(1, ImageLoadDrill::run),
     ORPHAN_DRILL(3, OrphanDrill::run),
     BACKUP_SEARCH_DRILL(4, BackupSearchDrill::run),
@@ -240,11 +242,16 @@ enum Operation {
 
     /** Accepts the name of a drill's class too, such as {@code GapDrill}. */
     static Operation named(String name) {
+        List<String> names = Stream.of(values()).map(Operation::name).toList();
         return Stream.of(values())
                 .filter(operation -> operation.name().replace("_", "").equalsIgnoreCase(name.replace("_", "")))
                 .findAny()
                 .orElseThrow(() -> new IllegalArgumentException(
-                        "stave.simulation.only must be one of " + List.of(values()) + ", got '" + name + "'"));
+                        "stave.simulation.only must name a drill or an Operation, got '" + name + "'"
+                                + Suggestion.of(
+                                        name.replaceAll("(?<=[a-z])(?=[A-Z])", "_")
+                                                .toUpperCase(Locale.ROOT),
+                                        names)));
     }
 
     boolean isDrill() {

@@ -77,7 +77,13 @@ final class RetentionDrill {
     /** Reading the feed extends the default retention, but not for the deletes that it has already. */
     private static void check(SideStore side, long start, int deletes, boolean follows) {
         Stave store = side.store();
-        assertEquals(deletes > 0, store.stats().space().tombstoneBytes() > 0, "tombstones are kept");
+        long bytes = store.stats().space().tombstoneBytes();
+        assertEquals(
+                deletes > 0,
+                bytes > 0,
+                () -> deletes > 0
+                        ? "a merge has dropped " + deletes + " deletes before their retention period has ended"
+                        : "a merge has kept " + bytes + " bytes of tombstones that no feed needs");
         if (deletes < 0) {
             assertTrue(store.changes(new byte[0]).since() > start);
             assertThrows(ChangesLostException.class, () -> countDeletes(store, start));

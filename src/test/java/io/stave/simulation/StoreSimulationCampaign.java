@@ -1,7 +1,6 @@
 package io.stave.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.engine.support.TestProperties;
 import java.util.List;
@@ -21,7 +20,9 @@ class StoreSimulationCampaign {
     @Test
     void noSeedFails() {
         long limit = TestProperties.number("stave.test.seconds", 0);
-        assertTrue(limit >= 0, "stave.test.seconds must not be negative");
+        if (limit < 0) {
+            throw new IllegalArgumentException("stave.test.seconds must not be negative, got " + limit);
+        }
         long seconds = limit > 0 ? limit : 60;
         long first = TestProperties.seed(new Random().nextLong() >>> 16);
         Operation only = selected();
@@ -39,12 +40,12 @@ class StoreSimulationCampaign {
         if (only == null) {
             System.out.print(campaign.ledger);
         }
-        System.out.println(campaign);
+        System.out.println("No seed has failed: " + campaign);
         if (only == null && seconds >= SECONDS_TO_REACH_EVERYTHING) {
             assertEquals(List.of(), campaign.missing(), "the checks, milestones and operations that are too rare");
-        } else if (only == null) {
-            System.out.println("Rare or missing, which fails only a campaign of " + SECONDS_TO_REACH_EVERYTHING
-                    + " s or more: " + campaign.missing());
+        } else if (only == null && !campaign.missing().isEmpty()) {
+            System.out.println(campaign.missing().size() + " checks, milestones and operations were rare or missing."
+                    + " Run at least " + SECONDS_TO_REACH_EVERYTHING + " s to cover them");
         }
     }
 

@@ -100,7 +100,9 @@ class StoreSimulationTest {
     void operationIsSelectedByItsNameOrThatOfItsDrill() {
         assertEquals(Operation.GAP_DRILL, Operation.named("GAP_DRILL"));
         assertEquals(Operation.GAP_DRILL, Operation.named("GapDrill"));
-        assertThrowsExactly(IllegalArgumentException.class, () -> Operation.named("Gap"));
+        String message = assertThrowsExactly(IllegalArgumentException.class, () -> Operation.named("GapDril"))
+                .getMessage();
+        assertTrue(message.endsWith("got 'GapDril'; did you mean GAP_DRILL?"), message);
     }
 
     @Test
