@@ -62,7 +62,8 @@ final class MergeSimulation implements AutoCloseable {
      *
      * @param interval the mean time between puts, in nanoseconds
      * @param waited the share of the time that the writer was throttled
-     * @param unevenness the duration of the slowest window over that of the fastest
+     * @param unevenness the duration of the slowest window over that of the fastest. The first does not count, because
+     *     the merge has finished its round while the writer paused between two phases
      * @param copies the bytes copied per byte put
      * @param maxSpace the peak size of the segments over that of the live records
      */
@@ -154,13 +155,13 @@ final class MergeSimulation implements AutoCloseable {
         }
         Stats after = store.stats();
         long elapsed = time.now() - start;
-        Arrays.sort(windows);
+        Arrays.sort(windows, 1, WINDOWS);
         return new Phase(
                 elapsed / count,
                 (double) (after.backPressure().totalNanos()
                                 - before.backPressure().totalNanos())
                         / elapsed,
-                (double) windows[WINDOWS - 1] / windows[0],
+                (double) windows[WINDOWS - 1] / windows[1],
                 (double) (after.merges().bytesWritten() - before.merges().bytesWritten()) / count / VALUE,
                 (double) maxBytes / after.space().liveBytes());
     }

@@ -87,7 +87,7 @@ class MergeSimulationTest {
     void writersAdvanceSteadilyWithARateLimitedMerge() throws IOException {
         try (MergeSimulation simulation = open(DEFAULT.bytesPerSecond(2_000_000), Disk.FAST, true)) {
             Phase full = saturate(simulation);
-            check(full.waited() > 0.5 && full.unevenness() < 1.4 && full.maxSpace() < 1.85, "evenly throttled", full);
+            check(full.waited() > 0.5 && full.unevenness() < 1.3 && full.maxSpace() < 1.85, "evenly throttled", full);
             Phase paced = slowDown(simulation, full);
             check(paced.waited() < 0.01, "no stall at 80% of capacity", paced);
         }
