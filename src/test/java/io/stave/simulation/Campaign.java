@@ -54,7 +54,7 @@ final class Campaign {
 
     @Override
     public String toString() {
-        return runs + " runs in " + seconds() + " s, " + calls / Math.max(1, seconds()) + " calls per second, "
-                + TimeUnit.NANOSECONDS.toMinutes(simulatedNanos) + " simulated minutes";
+        return runs + (runs == 1 ? " run in " : " runs in ") + seconds() + " s, " + calls / Math.max(1, seconds())
+                + " calls per second, " + TimeUnit.NANOSECONDS.toMinutes(simulatedNanos) + " simulated minutes";
     }
 }

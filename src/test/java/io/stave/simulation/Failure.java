@@ -60,7 +60,7 @@ record Failure(Scenario scenario, Simulation.Result result) {
         return Stream.iterate(result.failure(), Objects::nonNull, Throwable::getCause)
                 .flatMap(cause -> Stream.of(cause.getStackTrace()))
                 .filter(frame -> String.valueOf(frame.getFileName()).matches("(.*Drill|Operator)[.]java"))
-                .filter(frame -> !frame.getMethodName().equals("run"))
+                .filter(frame -> !frame.getMethodName().matches("run|lambda[$]run[$].*"))
                 .map(frame -> "\nIn " + frame.getMethodName() + " (" + frame.getFileName() + ":" + frame.getLineNumber()
                         + ")")
                 .distinct()

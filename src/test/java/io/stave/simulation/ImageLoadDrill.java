@@ -14,6 +14,7 @@ import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.keydir.SavedTable;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -52,6 +53,7 @@ final class ImageLoadDrill {
                     drill::evictForManifest,
                     drill::rebuildDamagedTables,
                     drill::forgetCommittedUpload,
+                    drill::setExpiryDuringLoad,
                     drill::dropDuringLoad);
             for (Runnable next : cases) {
                 side.files = Disks.copy(saved);
@@ -192,6 +194,20 @@ final class ImageLoadDrill {
         side.put(1, side.value(1), SideStore.SYNC);
         side.store().recoveryReport();
         assertFalse(side.files.afterCrash(CrashState.syncedOnly()).has(journal));
+    }
+
+    /** That writes a new record for an old blob, which the load must not take for an orphan. */
+    private void setExpiryDuringLoad() {
+        byte[] value = side.value(SideStore.BLOB_LENGTH);
+        side.open();
+        side.put(0, value, SideStore.SYNC);
+        side.close();
+        openWithSlowLoad(Duration.ofSeconds(3));
+        Instant tomorrow = Instant.ofEpochMilli(run.millis()).plus(Duration.ofDays(1));
+        side.wrote(0, side.store().setExpiry(side.keys.key(0), tomorrow), value);
+        side.store().recoveryReport();
+        run.idle(Duration.ofSeconds(2));
+        side.check();
     }
 
     /** Drops are finished only after the load, even for a merge. */

@@ -177,7 +177,7 @@ final class MixUpDrill {
         SimulatedDirectory files = side.copy();
         victim.damageIn(files);
         repairer.repair(files);
-        assertEquals(List.of(victim.blob()), Disks.list(files.subdirectory("quarantine"), ".blob"));
+        assertEquals(List.of(victim.blob()), Disks.list(files.subdirectory("quarantine"), ".blob"), "the quarantine");
         assertEquals(2, Disks.list(files, ".blob").size());
         repairer.assertRepaired(files, side.without(0));
     }

@@ -73,8 +73,10 @@ final class ReaderDrill {
         side.kill();
     }
 
+    /** Only once the put is in the log. It may first fsync an older segment. */
     private void refuseMarkers() {
-        if (!Thread.currentThread().getName().startsWith("stave-")) {
+        if (!Thread.currentThread().getName().startsWith("stave-")
+                && side.newest(0).sequence() > side.versions[0]) {
             side.process().refusesToWrite = name -> name.endsWith(".seg");
         }
     }
