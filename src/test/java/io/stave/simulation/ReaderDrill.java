@@ -76,7 +76,7 @@ final class ReaderDrill {
     /** Only once the put is in the log. It may first fsync an older segment. */
     private void refuseMarkers() {
         if (!Thread.currentThread().getName().startsWith("stave-")
-                && side.newest(0).sequence() > side.versions[0]) {
+                && side.records(side.files).stream().anyMatch(record -> record.sequence() > side.versions[0])) {
             side.process().refusesToWrite = name -> name.endsWith(".seg");
         }
     }
