@@ -119,6 +119,7 @@ final class AdmissionDrill {
         Stave store = side.open();
         volume.fillUntil(30_000);
         run.idle(Duration.ofSeconds(20));
+        side.process().refusesToCreate = name -> name.startsWith("STATS"); // its new copy would take most of the room
         int spare = (int) volume.spare();
         side.slowDownFsyncs(Duration.ofSeconds(3));
         CompletableFuture<?> held = side.putAsync(0, 10, SYNC);

@@ -177,11 +177,6 @@ final class BacklogDrill {
         Runnable work = () -> IntStream.range(0, 7).forEach(i -> side.put(next[0]++, 450));
         assertTrue(runUntilOneWaits(work, 5) < 5);
         assertNotEquals(List.of(), Disks.list(side.files, ".table"));
-        assertTrue(
-                Disks.list(side.files, ".seg").stream()
-                                .filter(name -> !Disks.header(side.files, name).compressed())
-                                .count()
-                        > 1,
-                "the open has compressed all segments");
+        assertTrue(Disks.segments(side.files, false).size() > 1, "the open has compressed all segments");
     }
 }

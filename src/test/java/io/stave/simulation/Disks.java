@@ -55,6 +55,14 @@ final class Disks {
         }
     }
 
+    /** The segments that are compressed, or those that are not. A file that is still being created is neither. */
+    static List<String> segments(SimulatedDirectory disk, boolean compressed) {
+        return list(disk, ".seg").stream()
+                .filter(name ->
+                        read(disk, name).length > 0 && header(disk, name).compressed() == compressed)
+                .toList();
+    }
+
     static Manifest manifest(SimulatedDirectory disk) {
         try {
             return ManifestFile.read(disk);

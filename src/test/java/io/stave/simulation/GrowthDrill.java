@@ -1,7 +1,6 @@
 package io.stave.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -157,8 +156,7 @@ final class GrowthDrill implements StoreListener {
             side.store().merge();
         }
         run.idle(SETTLE);
-        Disks.list(side.files, ".seg")
-                .forEach(name -> assertFalse(Disks.header(side.files, name).compressed(), name));
+        assertEquals(List.of(), Disks.segments(side.files, true));
         assertEquals(List.of(), side.store().health().problems());
     }
 
@@ -175,7 +173,6 @@ final class GrowthDrill implements StoreListener {
         volume.fill();
         volume.fillers().filter(key -> key % 3 == 0).forEach(side::delete);
         side.store().merge();
-        Disks.list(side.files, ".seg")
-                .forEach(name -> assertFalse(Disks.header(side.files, name).compressed(), name));
+        assertEquals(List.of(), Disks.segments(side.files, true));
     }
 }
