@@ -211,11 +211,13 @@ final class ScrubDrill implements StoreListener {
         open(PERIOD);
         run.idle(PERIOD);
         int ofOnePass = reads;
+        long start = run.millis();
         for (int i = 0; i < 20; i++) {
             run.idle(PERIOD.dividedBy(20));
             side.reopen();
         }
-        assertEquals(2 * ofOnePass, reads, 0.15 * ofOnePass);
+        double periods = (double) (run.millis() - start) / PERIOD.toMillis(); // the restarts take time too
+        assertEquals(periods * ofOnePass, reads - ofOnePass, 0.15 * ofOnePass);
     }
 
     /** After a long pause it finishes the pass at 1 MiB per second. Opening a file counts as 16 KiB. */
