@@ -12,6 +12,7 @@ import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.io.StoreId;
 import io.stave.engine.repair.Generation;
 import io.stave.engine.repair.KeyRecord;
 import io.stave.engine.repair.Rebuild;
@@ -165,11 +166,23 @@ final class RepairCase {
             } else if (dice.oneIn(6)) {
                 backup.loseManifest();
             }
-            boolean proven = i < drill.ownCheckpoints && !backup.lostManifest;
+            boolean proven = i < drill.ownCheckpoints && !backup.lostManifest && !hasLostItsId();
             backup.all().filter(record -> !backup.isLost(record)).forEach(record -> offer(record, proven));
             Disks.list(backup.files, ".blob").stream().filter(backup::hasBlob).forEach(suppliedBlobs::add);
             backups.add(new Generation("backup " + i, run.host.access(backup.files)));
         }
+    }
+
+    /** A restored store that has only its source's files left cannot tell its backups from those of another restore. */
+    private boolean hasLostItsId() {
+        StoreId own = Disks.manifest(side.files).storeId();
+        return drill.restored
+                && damaged.lostManifest
+                && !damaged.files.has("MERGED")
+                && damaged.segments.keySet().stream()
+                        .filter(damaged.files::has)
+                        .noneMatch(
+                                name -> Disks.header(side.files, name).storeId().equals(own));
     }
 
     /** The inputs of a merge, as in a copy that was made while it ran. */
