@@ -33,6 +33,9 @@ final class BackupDrill {
             side.drops = dice.oneIn(3);
             side.open();
             SimulatedTree backups = new SimulatedTree();
+            if (run.inTurn(3, dice) == 0) {
+                run.ledger.make(Check.GENERATION, () -> damageDeleteOfBlob(run, side));
+            }
             for (int i = 0; i < 3; i++) {
                 side.work(10 + dice.below(30));
                 if (dice.oneIn(3)) {
@@ -50,6 +53,18 @@ final class BackupDrill {
                 }
             }
         }
+    }
+
+    /** Only the hint then shows that the backup needs no file for the blob. */
+    private static void damageDeleteOfBlob(Simulation run, SideStore side) {
+        side.put(0, SideStore.BLOB_LENGTH);
+        side.delete(0);
+        side.seal();
+        SimulatedDirectory files = side.copy();
+        side.records(files).stream()
+                .filter(record -> record.kind() == RecordKind.TOMBSTONE)
+                .forEach(record -> record.damageIn(files));
+        side.assertHolds(backUpAndRestore(run, run.host.access(files), new SimulatedTree()), side.versions);
     }
 
     private static void backUp(

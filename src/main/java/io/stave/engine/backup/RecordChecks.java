@@ -3,6 +3,10 @@ package io.stave.engine.backup;
 import io.stave.CorruptionException;
 import io.stave.engine.format.blob.BlobFile;
 import io.stave.engine.format.blob.BlobReference;
+import io.stave.engine.format.hint.BadHintException;
+import io.stave.engine.format.hint.HintFile;
+import io.stave.engine.format.hint.HintReader;
+import io.stave.engine.format.hint.HintVisitor;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
@@ -17,6 +21,7 @@ import io.stave.engine.io.FileHeader;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.lock.Platform;
 import io.stave.engine.segments.Drops;
+import io.stave.engine.segments.SegmentHint;
 import io.stave.engine.segments.SegmentIdentity;
 import io.stave.engine.segments.SegmentVerifier;
 import io.stave.engine.segments.StoreFiles;
@@ -114,6 +119,13 @@ public final class RecordChecks {
                 return List.of();
             }
         }
+        for (ListedSegment segment : manifest.segments()) {
+            if (segment.damaged()
+                    && names.contains(HintFile.name(segment.id()))
+                    && !reader.test(checkOfHint(segment, references::removeSuperseded))) {
+                return List.of();
+            }
+        }
         return references.list(SuppliedFiles.named(names), Platform.now().toEpochMilli()).stream()
                 .map(RecordChecks::check)
                 .toList();
@@ -134,6 +146,18 @@ public final class RecordChecks {
                 SegmentVerifier.scan(file, segment, noting);
             }
             return refersToBlobs.get();
+        });
+    }
+
+    /** Only the hint still lists the corrupt records of a damaged segment. One of them may have deleted a blob. */
+    private static Check checkOfHint(ListedSegment segment, HintVisitor visitor) {
+        return new Check(HintFile.name(segment.id()), null, file -> {
+            try (HintReader hint = SegmentHint.open(SuppliedFiles.of(file), segment)) {
+                hint.read(visitor);
+            } catch (BadHintException e) {
+                // Such a blob then counts as missing.
+            }
+            return false;
         });
     }
 
