@@ -17,6 +17,7 @@ import io.stave.backup.repository.StoreBackup;
 import io.stave.engine.backup.CheckpointView;
 import io.stave.engine.common.ScrubSettings;
 import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentLink;
 import io.stave.engine.io.CrashState;
@@ -340,7 +341,11 @@ final class DeletionDrill {
         String segment = side.newest(0).file();
         side.delete(0);
         side.seal();
-        long tombstone = side.newest(0).segmentId();
+        long tombstone = side.records(side.files).stream()
+                .filter(record -> record.kind() == RecordKind.TOMBSTONE)
+                .findAny()
+                .orElseThrow()
+                .segmentId();
         delete(List.of(segment, segment.replace(".seg", ".hint")));
         Disks.moveIn(side.files, segment, new byte[SideStore.SEGMENT_LENGTH]);
         side.process().refusesToWrite = name -> name.startsWith(segment);
