@@ -76,6 +76,9 @@ final class DamagedFiles {
     final Set<String> lostBlobs = new TreeSet<>();
     boolean lostManifest;
 
+    /** Whether a backup returns a segment that the store itself has written, and with it the store's id. */
+    boolean regainsId;
+
     private final Simulation run;
     private final Dice dice;
 
@@ -134,7 +137,13 @@ final class DamagedFiles {
     private boolean isAttributed(String segment) {
         return files.has(segment)
                 || isWriterKnown(segment)
+                || (regainsId && isOwn(segment))
                 || manifest.origins().isEmpty();
+    }
+
+    /** False if it was inherited through a restore. */
+    boolean isOwn(String segment) {
+        return listed(segment).storeId().equals(manifest.storeId());
     }
 
     private boolean isWriterKnown(String segment) {

@@ -12,7 +12,6 @@ import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.RecordKind;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
-import io.stave.engine.io.StoreId;
 import io.stave.engine.repair.Generation;
 import io.stave.engine.repair.KeyRecord;
 import io.stave.engine.repair.Rebuild;
@@ -156,9 +155,11 @@ final class RepairCase {
             side.records(drill.diverged).forEach(record -> offer(record, false));
             backups.add(new Generation("diverged", run.host.access(drill.diverged)));
         }
-        for (int i = 0; i < drill.checkpoints.size(); i++) {
-            DamagedFiles backup = new DamagedFiles(run, dice, side, drill.checkpoints.get(i));
-            run.log("offer backup " + i);
+        List<DamagedFiles> copies = new ArrayList<>();
+        for (SimulatedDirectory checkpoint : drill.checkpoints) {
+            DamagedFiles backup = new DamagedFiles(run, dice, side, checkpoint);
+            run.log("offer backup " + copies.size());
+            copies.add(backup);
             if (dice.oneIn(3) && !backup.withData().isEmpty()) {
                 backup.damageSegment(dice.among(backup.withData()));
             } else if (dice.oneIn(4)) {
@@ -166,7 +167,12 @@ final class RepairCase {
             } else if (dice.oneIn(6)) {
                 backup.loseManifest();
             }
-            boolean proven = i < drill.ownCheckpoints && !backup.lostManifest && !hasLostItsId();
+        }
+        damaged.regainsId = hasLostItsId() && regainsId(copies.subList(0, drill.ownCheckpoints));
+        boolean identified = damaged.regainsId || !hasLostItsId();
+        for (int i = 0; i < copies.size(); i++) {
+            DamagedFiles backup = copies.get(i);
+            boolean proven = i < drill.ownCheckpoints && !backup.lostManifest && identified;
             backup.all().filter(record -> !backup.isLost(record)).forEach(record -> offer(record, proven));
             Disks.list(backup.files, ".blob").stream().filter(backup::hasBlob).forEach(suppliedBlobs::add);
             backups.add(new Generation("backup " + i, run.host.access(backup.files)));
@@ -175,14 +181,24 @@ final class RepairCase {
 
     /** A restored store that has only its source's files left cannot tell its backups from those of another restore. */
     private boolean hasLostItsId() {
-        StoreId own = Disks.manifest(side.files).storeId();
         return drill.restored
                 && damaged.lostManifest
                 && !damaged.files.has("MERGED")
-                && damaged.segments.keySet().stream()
-                        .filter(damaged.files::has)
-                        .noneMatch(
-                                name -> Disks.header(side.files, name).storeId().equals(own));
+                && ownSegments().noneMatch(damaged.files::has);
+    }
+
+    /** A hint identifies the store's newest backup, which then supplies an intact segment of the store's own. */
+    private boolean regainsId(List<DamagedFiles> own) {
+        return ownSegments().map(DamagedFiles::hint).anyMatch(damaged.files::has)
+                && own.stream()
+                        .filter(backup -> !backup.lostManifest)
+                        .limit(1)
+                        .anyMatch(backup -> ownSegments()
+                                .anyMatch(name -> backup.segments.containsKey(name) && !backup.lost.containsKey(name)));
+    }
+
+    private Stream<String> ownSegments() {
+        return damaged.segments.keySet().stream().filter(damaged::isOwn);
     }
 
     /** The inputs of a merge, as in a copy that was made while it ran. */

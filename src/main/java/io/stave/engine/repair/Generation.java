@@ -5,6 +5,7 @@ import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.io.StoreId;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.List;
@@ -61,8 +62,10 @@ public record Generation(String name, StoreDirectory files, String series, boole
 
     /** Whether a checkpoint was taken of this very store. */
     static boolean isOf(Manifest store, @Nullable Manifest checkpoint) {
-        return checkpoint != null
-                && (checkpoint.origins().indexOf(store.storeId()) == 0
-                        || checkpoint.storeId().equals(store.storeId()));
+        return checkpoint != null && isOf(store.storeId(), checkpoint);
+    }
+
+    static boolean isOf(StoreId store, Manifest checkpoint) {
+        return checkpoint.origins().indexOf(store) == 0 || checkpoint.storeId().equals(store);
     }
 }

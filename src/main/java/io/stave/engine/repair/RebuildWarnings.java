@@ -91,8 +91,9 @@ final class RebuildWarnings {
     private List<LostDrops.Missing> withoutFile() throws IOException {
         Map<Long, LostDrops.Missing> missing = new TreeMap<>();
         gaps.forEach(gap -> missing.put(gap.id(), gap));
-        files.hintedOnly().stream()
-                .filter(id -> id > recordedIds)
+        files.hintedOnly()
+                .tailMap(recordedIds, false)
+                .keySet()
                 .forEach(id -> missing.put(id, new LostDrops.Missing(id, SegmentNames.segment(id))));
         for (ListedSegment listed : merged == null ? List.<ListedSegment>of() : merged.segments()) {
             String name = SegmentNames.segment(listed.id());

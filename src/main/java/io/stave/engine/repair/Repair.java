@@ -278,7 +278,7 @@ public final class Repair {
         if (plan.rebuild() != null) {
             names.add(ManifestFile.NAME);
             // Nothing else names the keys of their segments.
-            SegmentDiscovery.of(directory).hintedOnly().forEach(id -> names.add(HintFile.name(id)));
+            SegmentDiscovery.of(directory).hintedOnly().keySet().forEach(id -> names.add(HintFile.name(id)));
         }
         return names;
     }

@@ -195,14 +195,14 @@ final class SegmentCopies {
      */
     static List<Copy> ofAbsent(StoreDirectory store, RepairPlan plan, Iterable<Generation> generations)
             throws IOException {
+        SegmentDiscovery files = SegmentDiscovery.of(store).withNewestList();
         for (Generation generation : generations) {
             Manifest manifest = generation.manifest();
             if (manifest != null
                     && !generation.isLater()
-                    && Generation.isOf(plan.manifest(), manifest)
+                    && (Generation.isOf(plan.manifest(), manifest) || isNamedByHint(manifest, plan, files))
                     && !new BackupHistory(store, plan, manifest).isFork()
                     && !hasOtherHeader(store, generation, manifest)) {
-                SegmentDiscovery files = SegmentDiscovery.of(store).withNewestList();
                 List<Copy> copies = new ArrayList<>();
                 SequenceSet own = new SequenceSet();
                 if (files.merged() == null) {
@@ -225,6 +225,12 @@ final class SegmentCopies {
             }
         }
         return List.of();
+    }
+
+    /** A restored store that has lost all segments that it wrote passes for its source. Its hints still have its id. */
+    private static boolean isNamedByHint(Manifest backup, RepairPlan plan, SegmentDiscovery files) {
+        return backup.knows(plan.manifest().storeId())
+                && files.hintedOnly().values().stream().anyMatch(store -> Generation.isOf(store, backup));
     }
 
     private static boolean hasOtherHeader(StoreDirectory store, Generation generation, Manifest manifest)

@@ -43,7 +43,7 @@ final class SegmentDiscovery {
     private final NavigableMap<Long, FoundSegment> segments = new TreeMap<>();
     private final List<Rebuild.Leftover> unidentified = new ArrayList<>();
     private final List<Long> destroyed = new ArrayList<>();
-    private final List<Long> hintedOnly = new ArrayList<>();
+    private final NavigableMap<Long, StoreId> hintedOnly = new TreeMap<>();
 
     /** The store that wrote each segment and blob, by file id. */
     private final NavigableMap<Long, StoreId> writers = new TreeMap<>();
@@ -127,10 +127,10 @@ final class SegmentDiscovery {
     }
 
     /**
-     * The ids of hints whose store wrote none of the segments. Either they are foreign, or a restored store has lost
-     * all that it wrote, or all that it inherited.
+     * The stores that have written hints but none of the segments, by segment id. Either these hints are foreign, or a
+     * restored store has lost all that it wrote, or all that it inherited.
      */
-    List<Long> hintedOnly() {
+    NavigableMap<Long, StoreId> hintedOnly() {
         return hintedOnly;
     }
 
@@ -227,7 +227,7 @@ final class SegmentDiscovery {
             }
         } catch (NoSuchFileException e) {
             if (hint != null) {
-                hintedOnly.add(id);
+                hintedOnly.put(id, hint.storeId());
             }
         }
     }
