@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.LongSummaryStatistics;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntToLongFunction;
@@ -62,12 +63,12 @@ final class MergeSimulation implements AutoCloseable {
      *
      * @param interval the mean time between puts, in nanoseconds
      * @param waited the share of the time that the writer was throttled
-     * @param unevenness the duration of the slowest window over that of the fastest. The first does not count, because
-     *     the merge has finished its round while the writer paused between two phases
+     * @param unevenness the duration of the slowest window over that of the fastest
+     * @param oscillation the same without the first window, before which the merge has caught up with a paused writer
      * @param copies the bytes copied per byte put
      * @param maxSpace the peak size of the segments over that of the live records
      */
-    record Phase(long interval, double waited, double unevenness, double copies, double maxSpace) {}
+    record Phase(long interval, double waited, double unevenness, double oscillation, double copies, double maxSpace) {}
 
     private final VirtualTime time = new VirtualTime();
     private final SplittableRandom random;
@@ -155,15 +156,20 @@ final class MergeSimulation implements AutoCloseable {
         }
         Stats after = store.stats();
         long elapsed = time.now() - start;
-        Arrays.sort(windows, 1, WINDOWS);
         return new Phase(
                 elapsed / count,
                 (double) (after.backPressure().totalNanos()
                                 - before.backPressure().totalNanos())
                         / elapsed,
-                (double) windows[WINDOWS - 1] / windows[1],
+                spread(windows, 0),
+                spread(windows, 1),
                 (double) (after.merges().bytesWritten() - before.merges().bytesWritten()) / count / VALUE,
                 (double) maxBytes / after.space().liveBytes());
+    }
+
+    private static double spread(long[] windows, int first) {
+        LongSummaryStatistics durations = Arrays.stream(windows, first, WINDOWS).summaryStatistics();
+        return (double) durations.getMax() / durations.getMin();
     }
 
     private void put(boolean sync) {

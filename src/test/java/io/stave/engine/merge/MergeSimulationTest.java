@@ -55,7 +55,7 @@ class MergeSimulationTest {
     void storeIsSteadyAtEveryLoad(Disk disk, boolean durable) throws IOException {
         try (MergeSimulation simulation = open(DEFAULT, disk, durable)) {
             Phase full = saturate(simulation);
-            check(full.unevenness() < 1.4, "no oscillation", full);
+            check(full.oscillation() < 1.4, "no oscillation", full);
             check(full.copies() < 0.65 && full.maxSpace() < 1.85, "garbage floats up to the full mark", full);
 
             Phase paced = slowDown(simulation, full);
@@ -77,7 +77,7 @@ class MergeSimulationTest {
     void explicitRatioBoundsSpaceWithoutStallsBelowCapacity() throws IOException {
         try (MergeSimulation simulation = open(DEFAULT.deadRatio(0.23), Disk.SLOW, false)) {
             Phase full = saturate(simulation);
-            check(full.unevenness() < 1.4 && full.maxSpace() < 1.45, "steady and small", full);
+            check(full.oscillation() < 1.4 && full.maxSpace() < 1.45, "steady and small", full);
             Phase paced = slowDown(simulation, full);
             check(paced.waited() < 0.01, "no stall at 80% of capacity", paced);
         }
@@ -87,7 +87,7 @@ class MergeSimulationTest {
     void writersAdvanceSteadilyWithARateLimitedMerge() throws IOException {
         try (MergeSimulation simulation = open(DEFAULT.bytesPerSecond(2_000_000), Disk.FAST, true)) {
             Phase full = saturate(simulation);
-            check(full.waited() > 0.5 && full.unevenness() < 1.3 && full.maxSpace() < 1.85, "evenly throttled", full);
+            check(full.waited() > 0.5 && full.oscillation() < 1.3 && full.maxSpace() < 1.85, "evenly throttled", full);
             Phase paced = slowDown(simulation, full);
             check(paced.waited() < 0.01, "no stall at 80% of capacity", paced);
         }
