@@ -346,7 +346,7 @@ final class DeletionDrill {
                 .findAny()
                 .orElseThrow()
                 .segmentId();
-        delete(List.of(segment, segment.replace(".seg", ".hint")));
+        delete(List.of(segment, DamagedFiles.hint(segment)));
         Disks.moveIn(side.files, segment, new byte[SideStore.SEGMENT_LENGTH]);
         side.process().refusesToWrite = name -> name.startsWith(segment);
         side.store().merge(List.of(tombstone));

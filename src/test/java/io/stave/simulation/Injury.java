@@ -156,8 +156,12 @@ final class Injury {
         if (dice.oneIn(4)) {
             delete(hint);
         }
-        mayHaveLostDrop |= Disks.list(files, hint).isEmpty() || run.repairs.hasDamagedCache(hint) || losesManifest;
-        mayHaveLostDrop = mayHaveLostDrop || !Disks.isSealed(files, name); // a repair ignores its hint
+        // A repair ignores the hint of an unsealed segment.
+        mayHaveLostDrop = mayHaveLostDrop
+                || losesManifest
+                || Disks.list(files, hint).isEmpty()
+                || run.repairs.hasDamagedCache(hint)
+                || !Disks.isSealed(files, name);
         // Nothing can show that the end of the log is missing, unless a hint or the MANIFEST describes it.
         if (dice.oneIn(5)
                 && !Disks.list(files, hint).isEmpty()
