@@ -27,7 +27,12 @@ final class Archives {
     static void unpack(String archive, Path directory) throws IOException {
         try (ZipInputStream files = new ZipInputStream(Files.newInputStream(root().resolve(archive)))) {
             for (ZipEntry file = files.getNextEntry(); file != null; file = files.getNextEntry()) {
-                long unused = Files.copy(files, directory.resolve(file.getName()));
+                Path target = directory.resolve(file.getName());
+                if (file.isDirectory()) {
+                    Files.createDirectories(target);
+                } else {
+                    long unused = Files.copy(files, target);
+                }
             }
         }
     }

@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Codec;
+import io.stave.DurableQueue;
 import io.stave.Entry;
 import io.stave.Range;
 import io.stave.ReadOnlyStave;
@@ -33,6 +34,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -107,6 +109,20 @@ class ReleasedStoresTest {
         assertEquals(List.of(), segments.stream().filter(Files::exists).toList(), "segments that were not merged");
         try (Stave store = Stave.open(directory, SampleStore.options(NOW))) {
             assertHolds(expected, store);
+        }
+    }
+
+    /** The sample of a release without queues has an empty one. */
+    @Test
+    void queueContinuesAfterItsElements() {
+        List<String> expected = new ArrayList<>(sample.since("0.10.0") ? SampleStore.QUEUED : List.of());
+        expected.add("added");
+        try (Stave store = Stave.open(directory, SampleStore.options(NOW))) {
+            DurableQueue<String> queue = SampleStore.queue(store);
+            queue.add("added");
+            assertEquals(
+                    expected,
+                    Stream.generate(queue::poll).takeWhile(Objects::nonNull).toList());
         }
     }
 

@@ -6,6 +6,7 @@ import io.stave.Batch;
 import io.stave.Codec;
 import io.stave.Compression;
 import io.stave.Durability;
+import io.stave.DurableQueue;
 import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.Snapshot;
@@ -51,6 +52,9 @@ record SampleStore(String release) {
     static final int FIRST_NUMBER = 1600;
 
     static final int END_OF_NUMBERS = 1700;
+
+    /** The elements that remain in the {@link #queue}. */
+    static final List<String> QUEUED = List.of("second", "", "fourth");
 
     private static final int BLOB_THRESHOLD = 2048;
 
@@ -146,6 +150,12 @@ record SampleStore(String release) {
             }
             numbers(store).dropRange(null, 100); // the merge finishes this drop
         }
+        if (since("0.10.0")) {
+            DurableQueue<String> queue = queue(store);
+            queue.add("taken");
+            QUEUED.forEach(queue::add);
+            String unused = queue.poll();
+        }
         writeEach(store, writes(1));
         if (store.merge().isEmpty()) {
             throw new IllegalStateException("nothing was merged");
@@ -169,6 +179,10 @@ record SampleStore(String release) {
 
     static TypedStave<Integer, String> numbers(Stave store) {
         return store.space("dropped").typed(Codec.INTEGER, Codec.STRING);
+    }
+
+    static DurableQueue<String> queue(Stave store) {
+        return store.space("queue").queue(Codec.STRING);
     }
 
     /** Leaves an unfinished drop, and a count and a long run of deleted keys for the close to save. */
