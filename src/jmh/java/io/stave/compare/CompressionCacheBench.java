@@ -59,6 +59,7 @@ public final class CompressionCacheBench {
                         Locale.ROOT, "%-12s %4d MiB on disk ", "Stave, " + compression, MemoryCgroup.evict(path) >> 20);
                 execute(cgroup.wrap(List.of(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "--enable-native-access=ALL-UNNAMED",
                         "-Xmx32m",
                         "-XX:+UseSerialGC",
                         "-cp",

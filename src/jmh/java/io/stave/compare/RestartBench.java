@@ -111,6 +111,7 @@ final class RestartBench {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.add("-Xmx" + peer.heap());
+        command.add("--enable-native-access=ALL-UNNAMED");
         command.addAll(peer.jvmFlags());
         command.addAll(List.of("-cp", System.getProperty("java.class.path"), RestartSteps.class.getName()));
         command.addAll(List.of(step, peer.name(), Long.toString(keys), directory.toString()));
