@@ -146,6 +146,8 @@ record Metric(Workload work, String subject, WriteMethod way, String figure, Str
         }
         if (phase == Phase.DURABLE) {
             all.add(rate.with(phase.figure("putP99Micros"), "p99", Unit.MICROS, Kind.HEADLINE));
+            // An unfair lock starves most threads, but they make too few of the calls to show in the p99.
+            all.add(rate.with(phase.figure("putP999Micros"), "p99.9", Unit.MICROS, Kind.HEADLINE));
             all.add(rate.with(phase.figure("mergingShare"), "time with a merge running", Unit.SHARE, Kind.CONTEXT));
         }
         return all;
