@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -168,6 +169,12 @@ final class SegmentDiscovery {
         }
         for (long id : withoutHeader) {
             addWithoutHeader(id);
+        }
+        // The records of a later segment without a header may have shown that a hint's store has written here.
+        for (long id : List.copyOf(hintedOnly.keySet())) {
+            if (writers.containsValue(hintedOnly.get(id))) {
+                add(Objects.requireNonNull(hintedOnly.remove(id)), id, null);
+            }
         }
     }
 

@@ -75,6 +75,25 @@ class RestoredStoreTest {
         assertEquals(2, plan.damages().get(0).kept());
     }
 
+    @Test
+    void rebuildUsesTheHintOfALostSegmentIfTheOnlyOtherOneOfItsStoreHasNoHeader() throws IOException {
+        List<String> own = new ArrayList<>();
+        for (int key = 2; key < 4; key++) {
+            try (Stave store = Engine.open(new SimulatedProcess(disk), OPTIONS, INLINE)) {
+                store.put(Keys.key(key), new byte[100]);
+                own.add(store.stats().segments().get(key - 1).fileName());
+            }
+        }
+        disk.delete(own.get(0));
+        disk.delete(ManifestFile.NAME);
+        disk.forceNames();
+        disk.flip(own.get(1), 57);
+
+        RepairPlan plan = SimulatedRepair.run(disk, new SimulatedDirectory());
+
+        assertEquals(1, plan.losses().keys());
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
     void rebuildReportsTheLossOfTheOnlyInheritedOrOwnSegment(int index) throws IOException {
