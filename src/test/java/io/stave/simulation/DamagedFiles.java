@@ -23,6 +23,7 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import java.util.zip.CRC32C;
 
 /** A copy of a {@link SideStore} or of its checkpoint, and exactly which of its records have been destroyed. */
 final class DamagedFiles {
@@ -151,12 +152,20 @@ final class DamagedFiles {
         Predicate<String> isOfWriter = name -> {
             ByteBuffer header = SegmentRecord.content(files, name);
             return header.limit() >= FileHeader.LENGTH
-                    && FileHeader.storeId(header).equals(writer);
+                    && FileHeader.storeId(header).equals(writer)
+                    && (name.endsWith(".seg") || hasIntactHeader(header)); // only records can confirm a damaged one
         };
         return (files.has("MERGED") && manifest.storeId().equals(writer))
                 || Stream.of(".seg", ".blob")
                         .flatMap(kind -> Disks.list(files, kind).stream())
                         .anyMatch(isOfWriter);
+    }
+
+    private static boolean hasIntactHeader(ByteBuffer file) {
+        int end = FileHeader.LENGTH - Integer.BYTES;
+        CRC32C checksum = new CRC32C();
+        checksum.update(file.slice(0, end));
+        return (int) checksum.getValue() == file.getInt(end);
     }
 
     /** Whether damage in this segment can look like a torn write, at which the log ends. */
