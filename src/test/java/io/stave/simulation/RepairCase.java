@@ -193,8 +193,13 @@ final class RepairCase {
                 && own.stream()
                         .filter(backup -> !backup.lostManifest)
                         .limit(1)
-                        .anyMatch(backup -> ownSegments()
-                                .anyMatch(name -> backup.segments.containsKey(name) && !backup.lost.containsKey(name)));
+                        .anyMatch(this::hasIntactOwnSegment);
+    }
+
+    private boolean hasIntactOwnSegment(DamagedFiles backup) {
+        return backup.segments.keySet().stream()
+                .filter(name -> !backup.lost.containsKey(name))
+                .anyMatch(name -> backup.listed(name).storeId().equals(damaged.manifest.storeId()));
     }
 
     private Stream<String> ownSegments() {
