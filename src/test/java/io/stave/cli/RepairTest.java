@@ -412,6 +412,7 @@ class RepairTest {
             }
         }
         Files.delete(restored.path.resolve("MANIFEST"));
+        Files.delete(restored.path.resolve("MERGED"));
 
         restored.run(0, "repair", "--from", backup.toString());
 
