@@ -190,10 +190,7 @@ final class RepairCase {
     /** A hint identifies the store's newest backup, which then supplies an intact segment of the store's own. */
     private boolean regainsId(List<DamagedFiles> own) {
         return ownSegments().map(DamagedFiles::hint).anyMatch(damaged.files::has)
-                && own.stream()
-                        .filter(backup -> !backup.lostManifest)
-                        .limit(1)
-                        .anyMatch(this::hasIntactOwnSegment);
+                && own.stream().filter(backup -> !backup.lostManifest).limit(1).anyMatch(this::hasIntactOwnSegment);
     }
 
     private boolean hasIntactOwnSegment(DamagedFiles backup) {
