@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.Stave;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
@@ -367,5 +368,33 @@ class ImportTest {
             assertEquals(1, run.code());
             assertTrue(run.err().contains("line 2 is") && run.err().contains("above line 3"), run.err());
         }
+    }
+
+    @Test
+    void linesOfASegmentDumpKeepTheirBytes() throws IOException {
+        SampleStore source = new SampleStore(directory.resolve("source"));
+        try (Stave store = source.open()) {
+            source.put(store, "stock\0tea", "\u0080\0\0\1");
+            source.put(store, "0x41", "0x42");
+            source.put(store, "plain", "two\nlines");
+            source.put(store, "empty", "");
+        }
+        List<String> exported =
+                CommandResult.of("export", source.path).out().lines().toList();
+        String dump = CommandResult.of("segment", "dump", "--values", "--json", source.path, 1)
+                .out();
+
+        assertEquals(0, load(dump).code());
+
+        assertEquals(exported.subList(1, 5).stream().sorted().toList(), entries());
+        String drop = dump.replace("\"put\"", "\"drop\"");
+        SampleStore.assertContains("kind 'drop' has no value", load(drop).err());
+    }
+
+    @Test
+    void textThatLooksHexadecimalStaysTextOutsideADump() throws IOException {
+        load("{\"key\":\"0x41\",\"kind\":\"put\",\"value\":\"0x42\"}");
+
+        assertEquals(List.of("{\"key\":\"0x41\",\"value\":\"0x42\"}"), entries());
     }
 }

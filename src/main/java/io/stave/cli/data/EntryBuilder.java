@@ -1,5 +1,6 @@
 package io.stave.cli.data;
 
+import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.Durations;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
@@ -30,6 +31,9 @@ final class EntryBuilder {
     private static final int MAX_NAMES_SHOWN = 10;
 
     private static final int MAX_EXCERPT_LENGTH = 40;
+
+    private static final List<String> DUMP_FIELDS =
+            List.of("offset", "length", "version", "kind", "batch", "key", "valueLength", "value");
 
     /** The meaning of an input field. */
     enum Field {
@@ -201,6 +205,21 @@ final class EntryBuilder {
             reject("'" + excerpt(given)
                     + "' is not a time to live: use seconds, or a duration like 500ms, 90s, 15m, 12h or 7d");
             return null;
+        }
+    }
+
+    /** Whether the fields are those of a line of {@code stave segment dump --json}. */
+    boolean isDumpedRecord() {
+        return names.containsAll(DUMP_FIELDS);
+    }
+
+    /** Takes the entry for a record of this kind from a dump, which shows binary data as {@code 0x} and hexadecimal. */
+    void decodeDumped(String kind) {
+        if (!kind.equals("put")) {
+            reject("a dumped record of kind '" + excerpt(kind) + "' has no value to import");
+        } else if (key != null && value != null) {
+            key = ByteEncoding.AUTO.parse(new String(key, StandardCharsets.UTF_8));
+            value = ByteEncoding.AUTO.parse(new String(value, StandardCharsets.UTF_8));
         }
     }
 

@@ -158,6 +158,7 @@ final class JsonEntries {
     private void object(JsonParser json, EntryWriter writer) throws IOException {
         int schema = 0;
         String format = "";
+        String kind = "";
         long entries = UNKNOWN;
         entry.begin();
         while (json.nextToken() != JsonToken.END_OBJECT) {
@@ -172,10 +173,15 @@ final class JsonEntries {
                 value(json, field, writer);
             } else if (name.equals("format")) {
                 format = json.getValueAsString("");
+            } else if (name.equals("kind")) {
+                kind = json.getValueAsString("");
             } else if (name.equals("entries") && token == JsonToken.VALUE_NUMBER_INT) {
                 entries = json.getValueAsLong(UNKNOWN);
             }
             json.skipChildren();
+        }
+        if (entry.isDumpedRecord()) {
+            entry.decodeDumped(kind);
         }
         if (entry.isEmpty() && format.equals(ExportCommand.FORMAT)) {
             if (schema > Json.SCHEMA) {
