@@ -41,7 +41,7 @@ final class Mending {
         if (plan.changesSegments()) {
             SegmentCopies.ofDamaged(store, plan, generations).forEach(files::replace);
             plan = files.copies().isEmpty() ? plan : inspection.plan(files);
-            plan = plan.rebuild() == null ? plan : withAbsentSegments(files, plan, inspection, generations);
+            plan = plan.rebuild() == null ? plan : withAbsentSegments(store, files, plan, inspection, generations);
             RepairPlan supplied = BackupRecords.supply(files, plan, generations);
             plan = supplied == null ? plan : supplied.with(Losses.find(files, supplied, Set.of()));
         }
@@ -50,7 +50,11 @@ final class Mending {
     }
 
     private static RepairPlan withAbsentSegments(
-            MendedFiles files, RepairPlan plan, Inspection inspection, Iterable<Generation> generations)
+            StoreDirectory store,
+            MendedFiles files,
+            RepairPlan plan,
+            Inspection inspection,
+            Iterable<Generation> generations)
             throws IOException {
         List<Copy> absent = new ArrayList<>();
         List<String> damaged = new ArrayList<>();
@@ -64,7 +68,7 @@ final class Mending {
         absent.forEach(files::replace);
         try {
             RepairPlan mended = absent.isEmpty() ? plan : warnIfMayBeMerged(inspection.plan(files), files, absent);
-            return withMissing(warnIfEndsAtBackup(plan, mended), damaged);
+            return withMissing(warnIfEndsAtBackup(store, files, plan, mended), damaged);
         } catch (CorruptionException e) {
             absent.forEach(files::remove); // the store was rolled back, and has gone another way
             return plan;
@@ -72,11 +76,24 @@ final class Mending {
     }
 
     /** No file of the store shows how much was written after the backup. */
-    private static RepairPlan warnIfEndsAtBackup(RepairPlan alone, RepairPlan mended) {
+    private static RepairPlan warnIfEndsAtBackup(
+            StoreDirectory store, MendedFiles files, RepairPlan before, RepairPlan mended) throws IOException {
         Rebuild rebuild = mended.rebuild();
-        boolean later =
-                mended.manifest().lastSealedSequence() > alone.manifest().lastSealedSequence();
-        return rebuild == null || !later ? mended : mended.with(rebuild.endingAtBackup(), mended.unconfirmed());
+        boolean atBackup =
+                mended.manifest().lastSealedSequence() > before.manifest().lastSealedSequence()
+                        || hasLostNewestSegment(store, files);
+        return rebuild == null || !atBackup ? mended : mended.with(rebuild.endingAtBackup(), mended.unconfirmed());
+    }
+
+    /** Its hint lets a backup replace it exactly. But the next one may be gone too, and had no hint yet. */
+    private static boolean hasLostNewestSegment(StoreDirectory store, MendedFiles files) throws IOException {
+        for (FoundSegment segment :
+                SegmentDiscovery.of(files).segments().descendingMap().values()) {
+            if (!segment.isOutput()) {
+                return segment.isLog() && !store.exists(segment.name());
+            }
+        }
+        return false;
     }
 
     /** Segments that only a backup knows, and has no intact copy of, are searched for record by record. */

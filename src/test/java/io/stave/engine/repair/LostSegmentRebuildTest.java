@@ -163,6 +163,25 @@ class LostSegmentRebuildTest {
     }
 
     @Test
+    void newestSegmentFromABackupCountsAsALossEvenIfItsHintIsLeft() throws IOException {
+        put(disk, 1);
+        put(disk, 2);
+        SimulatedDirectory backup = new SimulatedDirectory();
+        String newest;
+        try (Stave store = Engine.open(new SimulatedProcess(disk), OPTIONS, INLINE)) {
+            newest = store.stats().segments().get(1).fileName();
+            StoreInternals.checkpoint(store, backup);
+        }
+        disk.delete(ManifestFile.NAME);
+        disk.delete(newest);
+
+        RepairPlan plan = SimulatedRepair.run(disk, quarantine, List.of(new Generation("backup", backup)), any -> {});
+
+        assertEquals(1, plan.copies().size());
+        assertTrue(plan.rebuild().endsAtBackup() && plan.hasLosses());
+    }
+
+    @Test
     void lostLastRecordThatTheHintNamesIsNoMissingSegment() throws IOException {
         put(disk, 1);
         put(disk, 2);
