@@ -141,7 +141,10 @@ public final class StoreBackup {
         if (damage.problem().isEmpty()) {
             return transfer.complete();
         } else if (!news) {
-            throw new BackupException(Reason.DAMAGED, damage.refusal("store"));
+            // Only a server has this directory on its disk.
+            String problem = damage.problem().replace(Backup.STORE, "");
+            throw new BackupException(
+                    Reason.DAMAGED, new BackupTransfer.Damage(damage.paths(), problem).refusal("store"));
         }
         return null;
     }

@@ -31,7 +31,7 @@ public final class BackupListCommand extends TargetCommand {
             Retention.Survey survey = Retention.survey(repository, (id, backup) -> rows.put(id, row(id, backup)));
             rows.forEach((id, row) -> {
                 if (survey.beforeRepairs().contains(id)) {
-                    row[row.length - 1] = "until deleted: precedes a lossy repair or a rollback";
+                    row[row.length - 1] = "until deleted: precedes a repair or a rollback";
                 }
             });
             survey.unreadable().forEach(id -> rows.put(id, new String[] {id, "damaged", "", "", "", ""}));

@@ -244,7 +244,7 @@ class BackupCommandTest {
             assertFalse(err.toString().contains(before), err.toString());
         }
         String oldest = run(new BackupListCommand(terminal), target).split("\n")[1];
-        assertTrue(oldest.startsWith(before) && oldest.contains("precedes a lossy repair"), oldest);
+        assertTrue(oldest.startsWith(before) && oldest.contains("precedes a repair"), oldest);
     }
 
     /** The existing checkpoint belongs to the store that was moved aside. */
