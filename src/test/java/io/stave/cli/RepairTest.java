@@ -385,40 +385,6 @@ class RepairTest {
         restored.assertIntact();
     }
 
-    /** Two stores were restored from one backup. Only a hint shows which of their backups are this store's. */
-    @Test
-    void restoredStoreThatHasLostItsManifestAndOwnSegmentsTakesThemFromItsOwnBackup() throws IOException {
-        SampleStore original = new SampleStore(directory.resolve("original"));
-        original.fill("old");
-        Path backup = directory.resolve("backup");
-        Backups backups = Backups.open(backup);
-        backups.create(original.path);
-        SampleStore restored = new SampleStore(directory.resolve("restored"));
-        SampleStore sibling = new SampleStore(directory.resolve("sibling"));
-        backups.restore(restored.path);
-        backups.restore(sibling.path);
-        restored.expected.putAll(original.expected);
-        List<Path> inherited = restored.files(".seg");
-        for (SampleStore copy : List.of(restored, sibling)) {
-            try (Stave store = copy.open()) {
-                copy.put(store, "new", "written by " + copy.path.getFileName());
-                copy.delete(store, "old1");
-            }
-            backups.create(copy.path);
-        }
-        for (Path segment : restored.files(".seg")) {
-            if (!inherited.contains(segment)) {
-                Files.delete(segment);
-            }
-        }
-        Files.delete(restored.path.resolve("MANIFEST"));
-        Files.delete(restored.path.resolve("MERGED"));
-
-        restored.run(0, "repair", "--from", backup.toString());
-
-        restored.assertIntact();
-    }
-
     /** The backup's segments are not lost ones, and would bring the deleted keys back (I6). */
     @Test
     void manifestFromBeforeAMergeWithoutOutputIsRebuilt() throws IOException {

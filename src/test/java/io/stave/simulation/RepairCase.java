@@ -49,6 +49,9 @@ final class RepairCase {
     private final List<Generation> backups = new ArrayList<>();
     private boolean spares;
 
+    /** Whether a backup with its MANIFEST is of this store, and not of the one that it was restored from. */
+    private boolean hasOwnBackup;
+
     /** Whether a backup lacks its MANIFEST or is of the store that this one was restored from. */
     private boolean unproven;
 
@@ -90,6 +93,9 @@ final class RepairCase {
         if (foreseen != null && !salvages) {
             run.ledger.make(Check.REPAIR_REPORT, () -> findings.agreesWith(foreseen));
         }
+        if (!backups.isEmpty()) {
+            run.ledger.make(Check.REPAIR_REPORT, () -> refusesOnlyIfIdIsLost(plan));
+        }
         if (!salvages) {
             SimulatedDirectory kept = quarantine.afterCrash(CrashState.syncedOnly());
             run.ledger.make(Check.REPAIR_REPORT, () -> findings.keepsEvidence(repaired, kept, plans.size() > 1));
@@ -111,6 +117,15 @@ final class RepairCase {
         }
         if (drill.ownCheckpoints > 0 && !salvages && plans.size() == 1 && dice.oneIn(3)) {
             PreservedBackup.check(run, dice, side, drill.checkpoints.get(0), repaired, found, plan);
+        }
+    }
+
+    /** The command does not carry out a plan that would give a restored store the id of its source. */
+    private void refusesOnlyIfIdIsLost(RepairPlan plan) {
+        boolean lost = !plan.manifest().storeId().equals(damaged.manifest.storeId());
+        if (!lost || hasOwnBackup) { // otherwise only a backup from between two restores causes a refusal
+            boolean refused = SimulatedRepair.isAmbiguous(Disks.copy(damaged.files), plan, backups);
+            assertEquals(lost, refused, "the repair is refused");
         }
     }
 
@@ -172,7 +187,9 @@ final class RepairCase {
         boolean identified = damaged.regainsId || !hasLostItsId();
         for (int i = 0; i < copies.size(); i++) {
             DamagedFiles backup = copies.get(i);
-            boolean proven = i < drill.ownCheckpoints && !backup.lostManifest && identified;
+            boolean own = i < drill.ownCheckpoints && !backup.lostManifest;
+            boolean proven = own && identified;
+            hasOwnBackup |= own;
             backup.all().filter(record -> !backup.isLost(record)).forEach(record -> offer(record, proven));
             Disks.list(backup.files, ".blob").stream().filter(backup::hasBlob).forEach(suppliedBlobs::add);
             backups.add(new Generation("backup " + i, run.host.access(backup.files)));

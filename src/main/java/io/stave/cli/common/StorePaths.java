@@ -75,7 +75,10 @@ public final class StorePaths {
         }
         List<String> stores = serverStores(directory);
         if (stores.isEmpty()) {
-            return directory + " is not a store: it has no MANIFEST and no segments";
+            return directory + " is not a store: it has no MANIFEST and no segments"
+                    + (hasRemains(directory)
+                            ? ". If it was one, too little is left for a repair: restore a backup into a new directory"
+                            : "");
         }
         return directory + " is the data directory of a server, not a store; its "
                 + (stores.size() == 1 ? "store is " : "stores are ") + String.join(", ", stores);
@@ -87,6 +90,14 @@ public final class StorePaths {
             StoreFiles.checkNotForeign(directory);
         } catch (IOException e) {
             // The caller creates the directory, or reports why it cannot be used.
+        }
+    }
+
+    private static boolean hasRemains(Path directory) {
+        try (var names = Files.newDirectoryStream(directory, "*.{hint,blob}")) {
+            return names.iterator().hasNext();
+        } catch (IOException e) {
+            return false; // the general explanation still applies
         }
     }
 

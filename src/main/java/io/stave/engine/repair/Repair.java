@@ -1,6 +1,5 @@
 package io.stave.engine.repair;
 
-import io.stave.BackupException;
 import io.stave.StoreFullException;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.format.blob.BlobNames;
@@ -99,24 +98,16 @@ public final class Repair {
     /** The same with backups, which are searched in order for what the store has lost. */
     public static RepairPlan plan(Path store, Iterable<Generation> backups) throws IOException {
         try (StoreDirectory directory = ReadOnlyDirectory.open(store)) {
-            return checkRelated(Mending.plan(directory, Repair::plan, backups), backups);
+            return planFrom(directory, Repair::plan, backups);
         }
     }
 
-    /** A repair with the wrong backups would give up records that the right ones have. */
-    static RepairPlan checkRelated(RepairPlan plan, Iterable<Generation> backups) throws IOException {
-        if (!plan.hasLosses() || !backups.iterator().hasNext()) {
-            return plan;
-        }
-        for (Generation backup : backups) {
-            if (backup.isRelatedTo(plan.manifest())) {
-                return plan;
-            }
-        }
-        throw new BackupException(
-                BackupException.Reason.FOREIGN,
-                "these backups are of another store, so the repair would lose records. Nothing was changed. Check both"
-                        + " paths, or repair the store without backups");
+    private static RepairPlan planFrom(
+            StoreDirectory store, Mending.Inspection inspection, Iterable<Generation> backups) throws IOException {
+        RepairPlan plan = Mending.plan(store, inspection, backups);
+        BackupOwnership.checkRelated(plan, backups);
+        BackupOwnership.checkUnambiguous(store, plan, backups);
+        return plan;
     }
 
     /** Returns those of the named segments whose corrupt records are all dead. Reads every record. */
@@ -179,7 +170,7 @@ public final class Repair {
             throws IOException {
         try (StoreDirectory directory = RealDirectory.open(store);
                 StoreLock lock = StoreLock.acquire(directory)) {
-            RepairPlan plan = checkRelated(Mending.plan(directory, RepairInspection::plan, backups), backups);
+            RepairPlan plan = planFrom(directory, RepairInspection::plan, backups);
             if (approve.test(plan)) {
                 execute(directory, plan);
             }

@@ -1,5 +1,6 @@
 package io.stave.engine.repair;
 
+import io.stave.BackupException;
 import io.stave.engine.io.StoreDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -36,10 +37,22 @@ public final class SimulatedRepair {
         return plan;
     }
 
+    /** Returns whether the command refuses the plan, because the store may be a restored one that has lost its id. */
+    public static boolean isAmbiguous(StoreDirectory store, RepairPlan plan, Iterable<Generation> backups) {
+        try {
+            BackupOwnership.checkUnambiguous(store, plan, backups);
+            return false;
+        } catch (BackupException e) {
+            return true;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     /** Throws if the plan has losses, and all backups are of another store. */
     public static void checkRelated(RepairPlan plan, Iterable<Generation> backups) {
         try {
-            var unused = Repair.checkRelated(plan, backups);
+            BackupOwnership.checkRelated(plan, backups);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
