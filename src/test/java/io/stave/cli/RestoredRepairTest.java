@@ -74,6 +74,7 @@ class RestoredRepairTest {
         loseOwn(".seg");
         loseManifest(restored);
 
+        assertContains("--no-loss has refused", restored.run(3, "repair", "--no-loss", from));
         restored.run(0, "repair", from);
 
         restored.assertIntact();
@@ -81,14 +82,18 @@ class RestoredRepairTest {
 
     @Test
     void storeWithoutAnyOwnFileGetsNoLaterWritesOfItsSource() throws IOException {
-        writeAndBackUp(original);
+        String ofOriginal = writeAndBackUp(original);
+        SampleStore rehearsal = restore("rehearsal");
+        writeAndBackUp(rehearsal);
+        String ofRehearsal = writeAndBackUp(rehearsal);
         loseOwn(".seg");
         loseOwn(".hint");
         loseManifest(restored);
         Map<Path, String> before = restored.image();
 
-        assertContains("restore its backup " + ofRestored, restored.run(1, "repair", from));
+        String refusal = restored.run(1, "repair", from);
 
+        assertContains(ofOriginal + ". Its restored copies: " + ofRehearsal + ", " + ofRestored, refusal);
         assertEquals(before, restored.image());
     }
 
@@ -105,9 +110,20 @@ class RestoredRepairTest {
     @Test
     void originalThatHasNotWrittenSinceIsRepairedFromANamedBackup() throws IOException {
         loseManifest(original);
-        assertContains("--backup", original.run(1, "repair", from));
+        assertContains("wrote them: " + restorePoint, original.run(1, "repair", from));
 
         original.run(0, "repair", from, "--backup=" + restorePoint);
+
+        original.assertIntact();
+    }
+
+    @Test
+    void copyThatHasNotWrittenIsNoReasonToRefuse() throws IOException {
+        backups.delete(ofRestored);
+        backups.create(restore("idle").path);
+        loseManifest(original);
+
+        original.run(0, "repair", from);
 
         original.assertIntact();
     }

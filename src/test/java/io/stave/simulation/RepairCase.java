@@ -49,7 +49,7 @@ final class RepairCase {
     private final List<Generation> backups = new ArrayList<>();
     private boolean spares;
 
-    /** Whether a backup with its MANIFEST is of this store, and not of the one that it was restored from. */
+    /** Whether a backup with its MANIFEST has a segment that this store has written itself. */
     private boolean hasOwnBackup;
 
     /** Whether a backup lacks its MANIFEST or is of the store that this one was restored from. */
@@ -189,7 +189,7 @@ final class RepairCase {
             DamagedFiles backup = copies.get(i);
             boolean own = i < drill.ownCheckpoints && !backup.lostManifest;
             boolean proven = own && identified;
-            hasOwnBackup |= own;
+            hasOwnBackup |= own && backup.segments.keySet().stream().anyMatch(name -> isOwnIn(backup, name));
             backup.all().filter(record -> !backup.isLost(record)).forEach(record -> offer(record, proven));
             Disks.list(backup.files, ".blob").stream().filter(backup::hasBlob).forEach(suppliedBlobs::add);
             backups.add(new Generation("backup " + i, run.host.access(backup.files)));
@@ -213,7 +213,11 @@ final class RepairCase {
     private boolean hasIntactOwnSegment(DamagedFiles backup) {
         return backup.segments.keySet().stream()
                 .filter(name -> !backup.lost.containsKey(name))
-                .anyMatch(name -> backup.listed(name).storeId().equals(damaged.manifest.storeId()));
+                .anyMatch(name -> isOwnIn(backup, name));
+    }
+
+    private boolean isOwnIn(DamagedFiles backup, String segment) {
+        return backup.listed(segment).storeId().equals(damaged.manifest.storeId());
     }
 
     private Stream<String> ownSegments() {

@@ -49,7 +49,8 @@ public record RebuiltManifest(
         printer.line("damage", Text.safe(reason));
         printer.line("rebuilt from", Units.counted(intactSegments, "intact segment"));
         printer.line("versions", "continue after " + lastVersion + "; change consumers must start over");
-        printer.line("backups", "keep them: they may have writes of which the store has no trace");
+        printer.line("last writes", "if the newest segments were lost too, their writes may be gone without a trace");
+        printer.line("backups", "keep them: they may have such writes");
         leftovers.forEach(leftover -> printer.line("set aside", leftover.file() + ": " + leftover.reason()));
         warnings.forEach(warning -> printer.line("warning", warning));
         if (undecided.isEmpty()) {

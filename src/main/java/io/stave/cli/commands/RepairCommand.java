@@ -86,6 +86,7 @@ public final class RepairCommand extends ReportingCommand<RepairFindings> {
     private @Nullable Path report;
 
     private boolean unsaved;
+    private boolean refused;
 
     public RepairCommand(Terminal terminal) {
         super(terminal);
@@ -123,7 +124,8 @@ public final class RepairCommand extends ReportingCommand<RepairFindings> {
         RepairPlan plan = dryRun
                 ? Repair.plan(store(), backups)
                 : Repair.run(store(), backups, found -> approve(found, progress));
-        if (plan.isEmpty() || dryRun || (noLoss && plan.hasLosses())) {
+        refused = noLoss && plan.hasLosses();
+        if (plan.isEmpty() || dryRun || refused) {
             return RepairFindings.of(
                     store(), plan, null, bytes.form(), plan.isEmpty() ? ExitCode.OK : ExitCode.CORRUPTION);
         }
@@ -184,6 +186,9 @@ public final class RepairCommand extends ReportingCommand<RepairFindings> {
             printer.line("The JSON report, with all keys, is in " + Text.safe(report.toString()));
         } else if (!found.done() && found.lostKeys() + found.unconfirmed().size() > 0) {
             printer.line("--json prints the JSON report, with all keys.");
+        }
+        if (refused) {
+            printer.line("--no-loss has refused this repair. To accept what it reports, run it without that option.");
         }
         if (from == null
                 && !found.done()

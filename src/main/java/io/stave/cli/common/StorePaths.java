@@ -94,7 +94,7 @@ public final class StorePaths {
     }
 
     private static boolean hasRemains(Path directory) {
-        try (var names = Files.newDirectoryStream(directory, "*.{hint,blob}")) {
+        try (var names = Files.newDirectoryStream(directory, "{*.hint,*.blob,LOCK}")) {
             return names.iterator().hasNext();
         } catch (IOException e) {
             return false; // the general explanation still applies

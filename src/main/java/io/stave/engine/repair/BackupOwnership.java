@@ -6,6 +6,9 @@ import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.Provenance;
 import io.stave.engine.io.StoreDirectory;
 import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
 
 /** Refuses a repair whose backups are not, or may not be, those of the store. Read-only. */
 final class BackupOwnership {
@@ -42,20 +45,35 @@ final class BackupOwnership {
             return; // it names the store
         }
         Manifest rebuilt = plan.manifest();
+        String ofSource = null;
+        Map<String, String> ofCopies = new LinkedHashMap<>(); // the newest backup of each series
         for (Generation backup : backups) {
             Manifest copy = backup.manifest();
-            if (copy != null
-                    && copy.knows(rebuilt.storeId())
-                    && !Generation.isOf(rebuilt, copy)
+            if (copy == null || !copy.knows(rebuilt.storeId())) {
+                continue;
+            }
+            if (Generation.isOf(rebuilt, copy)) {
+                ofSource = Objects.requireNonNullElse(ofSource, backup.name());
+            } else if (hasWritten(copy, rebuilt)
                     && files.segments().values().stream().noneMatch(found -> followsRestore(found, rebuilt, copy))) {
-                throw new BackupException(
-                        BackupException.Reason.FOREIGN,
-                        "the files do not show whether this is the original store, or a restored one that has lost all"
-                                + " that it wrote. Nothing was changed. If it is the restored one, restore its backup "
-                                + backup.name() + " into a new directory. If it is the original, repair it with"
-                                + " --backup and one of its own backups, or without --from");
+                ofCopies.putIfAbsent(backup.series(), backup.name());
             }
         }
+        if (!ofCopies.isEmpty()) {
+            throw new BackupException(
+                    BackupException.Reason.FOREIGN,
+                    "the files do not show whether this is the store that wrote them, or a restored copy that has lost"
+                            + " its own. Nothing was changed. Find out which one it is, and restore its newest backup"
+                            + " into a new directory. "
+                            + "The store that wrote them: "
+                            + Objects.requireNonNullElse(ofSource, "none here, so repair it without --from") + ". "
+                            + "Its restored copies: " + String.join(", ", ofCopies.values()));
+        }
+    }
+
+    /** A copy of a checkpoint has not, and so is as good as the checkpoint. */
+    private static boolean hasWritten(Manifest copy, Manifest source) {
+        return copy.segments().stream().anyMatch(segment -> !source.knows(segment.storeId()));
     }
 
     /** Whether the segment has a write that the copy has not inherited, so that it cannot be one of the copy's. */
