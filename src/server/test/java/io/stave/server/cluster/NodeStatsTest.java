@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -39,14 +40,17 @@ class NodeStatsTest {
             first.skipTo(1); // one put each
             second.skipTo(1);
             second.skipTo(2);
+            // A background fsync may append its marker at any time.
+            LongSupplier diskBytes = () ->
+                    first.stats().space().diskBytes() + second.stats().space().diskBytes();
+            long before = diskBytes.getAsLong();
             Stats both = stats.get();
             assertEquals(3, both.operations().puts());
             assertEquals(3, both.commits().groups());
             assertEquals(2, both.keys());
             assertEquals(2, both.segments().size());
-            assertEquals(
-                    first.stats().space().diskBytes() + second.stats().space().diskBytes(),
-                    both.space().diskBytes());
+            assertTrue(before <= both.space().diskBytes());
+            assertTrue(both.space().diskBytes() <= diskBytes.getAsLong());
             assertTrue(stats.health().live());
 
             second.close();
@@ -55,7 +59,7 @@ class NodeStatsTest {
             replicas.remove(second);
             Stats one = stats.get();
             assertEquals(3, one.operations().puts());
-            assertEquals(both.commits().bytesWritten(), one.commits().bytesWritten());
+            assertTrue(both.commits().bytesWritten() <= one.commits().bytesWritten());
             assertEquals(3, one.commits().groups());
             assertEquals(1, one.keys());
             assertTrue(stats.health().live());
