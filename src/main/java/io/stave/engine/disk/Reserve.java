@@ -8,6 +8,7 @@ import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.WritableFile;
 import io.stave.engine.lock.LockRank;
 import io.stave.engine.lock.Mutex;
+import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Reserve {
 
-    static final String NAME = "RESERVE";
+    static final String NAME = StoreFiles.RESERVE;
 
     /** The file grows in steps of this size, so that a thread that needs space back is not blocked for long. */
     private static final int PIECE = 64 << 10;

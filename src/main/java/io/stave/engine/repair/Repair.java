@@ -178,12 +178,15 @@ public final class Repair {
         } catch (NoSpaceException e) {
             throw new StoreFullException(
                     "repairing " + store,
-                    " Nothing more is lost. Free disk space outside the store, and repair it again.",
+                    " Nothing more is lost. Free disk space outside the store, or copy the store to a larger disk, and repair it again.",
                     e);
         }
     }
 
     static void execute(StoreDirectory directory, RepairPlan plan) throws IOException {
+        if (!plan.isEmpty() && directory.exists(StoreFiles.RESERVE)) {
+            directory.delete(StoreFiles.RESERVE); // the disk may have no other room. The next open allocates it again
+        }
         boolean keepsFiles =
                 plan.changesSegments() || !replacedFiles(directory, plan).isEmpty();
         try (StoreDirectory quarantine = keepsFiles ? directory.subdirectory(QUARANTINE) : null) {

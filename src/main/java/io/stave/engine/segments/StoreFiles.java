@@ -33,6 +33,9 @@ public final class StoreFiles {
     /** A copy of the keydir that releases up to 0.3 wrote at a clean close. It is never read, only deleted. */
     public static final String OLD_KEYDIR = "KEYDIR";
 
+    /** The file that holds disk space for merges, deletes and repairs. */
+    public static final String RESERVE = "RESERVE";
+
     /** The subdirectory in which a repair keeps the files that it replaces. */
     public static final String QUARANTINE = "quarantine";
 
@@ -47,7 +50,7 @@ public final class StoreFiles {
         /** Describes the store, and outlives the process. */
         METADATA(ManifestFile.NAME, MergedFile.NAME, CHECKPOINT, "SUMMARY", "BACKLOG", "SCRUB"),
         /** Each writer creates its own, so a copy of the store does not need it. */
-        PROCESS(LOCK, OWNER, STATS, "RESERVE"),
+        PROCESS(LOCK, OWNER, STATS, RESERVE),
         /** No store reads it. */
         UNUSED(OLD_KEYDIR, QUARANTINE),
         /** Also the name of any other kind with this suffix. */
