@@ -318,7 +318,8 @@ class BackupCommandsTest {
         run(ExitCode.OK, "backup", "restore", "--store", restored, target);
         content = Shop.write(restored, "tuesday", 0, 5);
         Files.delete(restored.resolve("MANIFEST"));
-        run(ExitCode.OK, "repair", "--no-loss", "--from", target, restored);
+        assertMentions(
+                run(ExitCode.OK, "repair", "--from", target, restored), "0 keys that the remaining files show\n");
         assertEquals(content, Shop.content(restored));
     }
 

@@ -329,7 +329,7 @@ class ManifestRepairTest {
         assertContains(
                 "are missing: " + (lastOfItsOpen ? "the one before " + next.getFileName() : lost.getFileName()),
                 report);
-        assertContains("their writes may be gone without a trace", report);
+        assertContains("lost with its hint may be gone without a trace", report);
     }
 
     /** A merge has deleted the input with the tombstone, but not the one with the put. */

@@ -1,7 +1,9 @@
 package io.stave.cli;
 
 import static io.stave.cli.SampleStore.assertContains;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.stave.Stave;
 import io.stave.backup.Backups;
@@ -95,6 +97,62 @@ class RestoredRepairTest {
 
         assertContains(ofOriginal + ". Its restored copies: " + ofRehearsal + ", " + ofRestored, refusal);
         assertEquals(before, restored.image());
+    }
+
+    @Test
+    void hintKeepsOutTheLaterWritesOfItsSource() throws IOException {
+        backups.delete(ofRestored);
+        writeAndBackUp(original);
+        loseOwn(".seg");
+        loseManifest(restored);
+
+        assertContains("an unknown number of keys in 1 segment", restored.run(0, "repair", from));
+
+        try (Stave store = restored.open()) {
+            assertNull(store.get("new".getBytes(UTF_8)));
+        }
+    }
+
+    @Test
+    void storeThatPassesForItsSourceIsWarnedOfItsLaterWrites() throws IOException {
+        backups.delete(ofRestored);
+        writeAndBackUp(original);
+        loseOwn(".seg");
+        loseOwn(".hint");
+        loseManifest(restored);
+
+        assertContains("the writes that the restore has undone", restored.run(3, "repair", "--dry-run", from));
+    }
+
+    @Test
+    void noLossRefusesALossThatLeavesNoTrace() throws IOException {
+        loseOwn(".seg");
+        loseOwn(".hint");
+        loseManifest(restored);
+        Map<Path, String> before = restored.image();
+
+        assertContains("only the MANIFEST proves", restored.run(3, "repair", "--no-loss"));
+
+        assertEquals(before, restored.image());
+    }
+
+    @Test
+    void restoreAndListNameTheBackupsThatAreLeftBehind() {
+        String bad = writeAndBackUp(original);
+        String target = directory.resolve("backups").toString();
+
+        CommandResult back =
+                CommandResult.of("backup", "restore", "--store", directory.resolve("back"), target, restorePoint);
+        writeAndBackUp(restored);
+
+        assertContains("The backups from " + bad + " on have later writes", back.out());
+        List<String> kept = CommandResult.of("backup", "list", target)
+                .out()
+                .lines()
+                .filter(line -> line.contains("the last of its store"))
+                .map(line -> line.strip().split(" ")[0])
+                .toList();
+        assertEquals(List.of(bad), kept);
     }
 
     @Test

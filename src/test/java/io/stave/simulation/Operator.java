@@ -99,8 +99,10 @@ final class Operator {
     private void repeatRepair(Path store, RepairPlan plan, Value[] repaired) throws IOException {
         List<Path> before = list(store, "");
         stave(plan.isEmpty() ? 0 : DAMAGE_FOUND, "repair", "--dry-run", store);
-        if (plan.hasLosses()) {
+        if (plan.hasLosses() || plan.rebuild() != null) {
             stave(DAMAGE_FOUND, "repair", "--no-loss", store);
+        }
+        if (plan.hasLosses()) {
             try (Stave other = Stave.open(real.path("other"))) {
                 other.put(run.keys.key(0), new byte[1]);
                 other.checkpoint(real.path("foreign"));

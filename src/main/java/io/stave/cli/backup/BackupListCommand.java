@@ -11,9 +11,14 @@ import io.stave.cli.terminal.TextTable;
 import io.stave.cli.terminal.Units;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 
 /** {@code stave backup list}. */
@@ -28,10 +33,19 @@ public final class BackupListCommand extends TargetCommand {
     int run(ProgressReporter progress) throws IOException {
         try (Repository repository = open(false)) {
             Map<String, String[]> rows = new ConcurrentSkipListMap<>();
-            Retention.Survey survey = Retention.survey(repository, (id, backup) -> rows.put(id, row(id, backup)));
+            NavigableSet<String> ofStores = new ConcurrentSkipListSet<>();
+            Retention.Survey survey = Retention.survey(repository, (id, backup) -> {
+                rows.put(id, row(id, backup));
+                if (backup.isOfStore()) {
+                    ofStores.add(id);
+                }
+            });
+            Set<String> lastOfSeries = lastOfEarlierSeries(ofStores);
             rows.forEach((id, row) -> {
                 if (survey.beforeRepairs().contains(id)) {
                     row[row.length - 1] = "until deleted: precedes a repair or a rollback";
+                } else if (lastOfSeries.contains(id)) {
+                    row[row.length - 1] = "until deleted: the last of its store";
                 }
             });
             survey.unreadable().forEach(id -> rows.put(id, new String[] {id, "damaged", "", "", "", ""}));
@@ -48,6 +62,13 @@ public final class BackupListCommand extends TargetCommand {
             }
             return ExitCode.OK;
         }
+    }
+
+    /** Only a store's own backups make its earlier ones expire, and a restored copy has usually taken its place. */
+    private static Set<String> lastOfEarlierSeries(NavigableSet<String> ids) {
+        Map<String, String> bySeries = new HashMap<>();
+        ids.forEach(id -> bySeries.put(Backup.server(id), id));
+        return bySeries.values().stream().filter(id -> !id.equals(ids.last())).collect(Collectors.toSet());
     }
 
     private static String[] row(String id, Backup backup) {

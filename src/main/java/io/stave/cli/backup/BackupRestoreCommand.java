@@ -106,6 +106,11 @@ public final class BackupRestoreCommand extends TargetCommand {
             throw StoreRestore.failure(path, e);
         }
         printRestored(found, path, progress);
+        repository.list().stream()
+                .filter(other -> Backup.server(other).equals(Backup.server(id)) && other.compareTo(id) > 0)
+                .findFirst()
+                .ifPresent(next -> print("The backups from " + next + " on have later writes. If those were bad, run"
+                        + " 'stave backup delete', so that no restore or repair brings them back"));
     }
 
     private void restoreServer(Repository repository, String id, Backup found, Path path, ProgressReporter progress)

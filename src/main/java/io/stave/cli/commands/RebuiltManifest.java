@@ -49,7 +49,7 @@ public record RebuiltManifest(
         printer.line("damage", Text.safe(reason));
         printer.line("rebuilt from", Units.counted(intactSegments, "intact segment"));
         printer.line("versions", "continue after " + lastVersion + "; change consumers must start over");
-        printer.line("last writes", "if the newest segments were lost too, their writes may be gone without a trace");
+        printer.line("other losses", "a segment that was lost with its hint may be gone without a trace");
         printer.line("backups", "keep them: they may have such writes");
         leftovers.forEach(leftover -> printer.line("set aside", leftover.file() + ": " + leftover.reason()));
         warnings.forEach(warning -> printer.line("warning", warning));

@@ -79,7 +79,10 @@ public final class RepairCommand extends ReportingCommand<RepairFindings> {
     @Option(names = "--backup", paramLabel = "BACKUP", description = "Search only this backup of TARGET.")
     private @Nullable String backup;
 
-    @Option(names = "--no-loss", description = "If records would be lost or in doubt, change nothing and exit with 3.")
+    @Option(
+            names = "--no-loss",
+            description =
+                    "If records would be lost or in doubt, as they always are without the MANIFEST, change nothing and exit with 3.")
     private boolean noLoss;
 
     /** Where the report of a repair with losses was saved. If that has failed, all keys are printed. */
@@ -124,7 +127,7 @@ public final class RepairCommand extends ReportingCommand<RepairFindings> {
         RepairPlan plan = dryRun
                 ? Repair.plan(store(), backups)
                 : Repair.run(store(), backups, found -> approve(found, progress));
-        refused = noLoss && plan.hasLosses();
+        refused = refuses(plan);
         if (plan.isEmpty() || dryRun || refused) {
             return RepairFindings.of(
                     store(), plan, null, bytes.form(), plan.isEmpty() ? ExitCode.OK : ExitCode.CORRUPTION);
@@ -141,6 +144,11 @@ public final class RepairCommand extends ReportingCommand<RepairFindings> {
             save(found);
         }
         return found;
+    }
+
+    /** Only the MANIFEST proves that no segment is missing. */
+    private boolean refuses(RepairPlan plan) {
+        return noLoss && (plan.hasLosses() || plan.rebuild() != null);
     }
 
     /** A second run cannot list the lost keys again. */
@@ -163,7 +171,7 @@ public final class RepairCommand extends ReportingCommand<RepairFindings> {
 
     /** Prints the plan to standard error before it is executed. */
     private boolean approve(RepairPlan plan, ProgressReporter progress) {
-        if (noLoss && plan.hasLosses()) {
+        if (refuses(plan)) {
             return false;
         }
         plan.copies().forEach(copy -> progress.step("mending " + copy.file()));
@@ -187,8 +195,15 @@ public final class RepairCommand extends ReportingCommand<RepairFindings> {
         } else if (!found.done() && found.lostKeys() + found.unconfirmed().size() > 0) {
             printer.line("--json prints the JSON report, with all keys.");
         }
+        if (backup == null && found.manifest() != null && found.manifest().endsAtBackup()) {
+            printer.line(
+                    "If this store was restored from an earlier backup, and has no backup of its own yet, this repair"
+                            + " brings back the writes that the restore has undone. Restore that backup again instead.");
+        }
         if (refused) {
-            printer.line("--no-loss has refused this repair. To accept what it reports, run it without that option.");
+            printer.line("--no-loss has refused this repair"
+                    + (found.manifest() == null ? "" : ", since only the MANIFEST proves that no segment is missing")
+                    + ". To accept what it reports, run it without that option.");
         }
         if (from == null
                 && !found.done()

@@ -159,6 +159,8 @@ final class RepairPrinter {
         if (unlisted > 0) {
             total = "an unknown number of keys in " + Units.counted(unlisted, "segment")
                     + (found.lostKeys() == 0 ? "" : ", and " + total + " by name");
+        } else if (found.manifest() != null) {
+            total += " that the remaining files show";
         }
         if (found.manifest() != null && found.manifest().endsAtBackup()) {
             total += ", and any writes after the backup";

@@ -6,11 +6,13 @@ import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.Provenance;
 import io.stave.engine.io.StoreDirectory;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/** Refuses a repair whose backups are not, or may not be, those of the store. Read-only. */
+/** Keeps a repair from using backups that are not, or may not be, those of the store. Read-only. */
 final class BackupOwnership {
 
     private BackupOwnership() {}
@@ -27,8 +29,9 @@ final class BackupOwnership {
         }
         throw new BackupException(
                 BackupException.Reason.FOREIGN,
-                "these backups are of another store, so the repair would lose records. Nothing was changed. Check both"
-                        + " paths, or repair the store without backups");
+                "these backups are of another store, as far as the remaining files show, so the repair would lose records."
+                        + " Nothing was changed. Check both paths. If they are right, restore a backup into a new"
+                        + " directory before you repair the store without backups");
     }
 
     /**
@@ -71,7 +74,31 @@ final class BackupOwnership {
         }
     }
 
-    /** A copy of a checkpoint has not, and so is as good as the checkpoint. */
+    /**
+     * A hint of a store that a backup does not know may be all that a restored copy has left of its own. The restore
+     * has then undone that backup's later writes, so it is marked as {@linkplain Generation#isLater later}.
+     */
+    static Iterable<Generation> markUndone(StoreDirectory store, RepairPlan plan, Iterable<Generation> backups)
+            throws IOException {
+        if (plan.rebuild() == null || !backups.iterator().hasNext()) {
+            return backups;
+        }
+        SegmentDiscovery files = SegmentDiscovery.of(store).withNewestList();
+        if (files.merged() != null || files.hintedOnly().isEmpty()) {
+            return backups;
+        }
+        List<Generation> marked = new ArrayList<>();
+        for (Generation backup : backups) {
+            Manifest saved = backup.manifest();
+            boolean undone = saved != null
+                    && saved.lastSealedSequence() > plan.manifest().lastSealedSequence()
+                    && !files.hintedOnly().values().stream().allMatch(saved::knows);
+            marked.add(undone ? new Generation(backup.name(), backup.files(), backup.series(), true) : backup);
+        }
+        return marked;
+    }
+
+    /** Whether a copy has segments of its own. One without them is as good as its source. */
     private static boolean hasWritten(Manifest copy, Manifest source) {
         return copy.segments().stream().anyMatch(segment -> !source.knows(segment.storeId()));
     }

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param name identifies it to the operator
  * @param series the same for all backups of one store. Empty for a checkpoint
- * @param isLater whether it may have later writes than the backup that is being salvaged. Then it supplies only what is
- *     known to be lost
+ * @param isLater whether it may have later writes than the backup that is being salvaged, or that the store was
+ *     restored from. Then it supplies only what is known to be lost
  */
 public record Generation(String name, StoreDirectory files, String series, boolean isLater) {
 

@@ -41,8 +41,9 @@ final class Mending {
         if (plan.changesSegments()) {
             SegmentCopies.ofDamaged(store, plan, generations).forEach(files::replace);
             plan = files.copies().isEmpty() ? plan : inspection.plan(files);
-            plan = plan.rebuild() == null ? plan : withAbsentSegments(store, files, plan, inspection, generations);
-            RepairPlan supplied = BackupRecords.supply(files, plan, generations);
+            Iterable<Generation> marked = BackupOwnership.markUndone(files, plan, generations);
+            plan = plan.rebuild() == null ? plan : withAbsentSegments(store, files, plan, inspection, marked);
+            RepairPlan supplied = BackupRecords.supply(files, plan, marked);
             plan = supplied == null ? plan : supplied.with(Losses.find(files, supplied, Set.of()));
         }
         findBlobs(store, plan.losses(), generations, files);
