@@ -167,7 +167,11 @@ final class PageText {
         return "## Where other stores win\n\n"
                 + paragraph(text + "The tables also show smaller differences, cold JVMs and disk use in bold. In the"
                         + " separate measurements, RocksDB compresses better and opens sooner after a clean close."
-                        + " SQLite and RocksDB win the bold rows of the next tables, such as checkpoints and drops.");
+                        + " SQLite and RocksDB win the bold rows of the next tables, such as checkpoints and drops.")
+                + paragraph(
+                        "During merges, RocksDB's puts have a lower p99. That benchmark fills the peers' stores after Stave's,"
+                                + " on the same disk. Stave allows less garbage on a fuller disk, and throttles the writer"
+                                + " until the excess is merged.");
     }
 
     static String limits() {
