@@ -61,6 +61,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -74,6 +75,9 @@ public final class Server implements AutoCloseable {
 
     /** Supervisors such as Docker kill a process after 10 seconds, and the store must be closed by then. */
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(8);
+
+    /** The event loops enforce {@link #DRAIN_TIMEOUT}, so one that is stuck would keep the store open forever. */
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(20);
 
     private static final int REFRESH_MILLIS = 1_000;
     private static final int KEEP_ALIVE_SECONDS = 60;
@@ -281,6 +285,20 @@ public final class Server implements AutoCloseable {
         }
     }
 
+    /** Waits until the future succeeds or fails. Returns false at the deadline. */
+    private static boolean endsBy(Future<?> future, long deadline) {
+        return future.toCompletionStage()
+                .toCompletableFuture()
+                .handle((result, failure) -> true)
+                .completeOnTimeout(false, deadline - System.nanoTime(), TimeUnit.NANOSECONDS)
+                .join();
+    }
+
+    /** For tests. */
+    Vertx vertx() {
+        return vertx;
+    }
+
     /** The listeners of one event loop. */
     private final class EventLoop extends AbstractVerticle {
         @Override
@@ -428,6 +446,11 @@ public final class Server implements AutoCloseable {
     /** Stops accepting connections, drains in-flight requests and closes the store. */
     @Override
     public void close() {
+        close(STOP_TIMEOUT);
+    }
+
+    /** Closes the store after {@code timeout}, even if the event loops have not ended. */
+    void close(Duration timeout) {
         shared.stopping().set(true);
         service.endWaits();
         boolean unusedTimer = vertx.cancelTimer(refreshing);
@@ -436,8 +459,11 @@ public final class Server implements AutoCloseable {
         https.forEach(server -> ends.add(server.shutdown(DRAIN_TIMEOUT)));
         redises.forEach(server -> ends.add(server.shutdown(DRAIN_TIMEOUT)));
         try {
-            Object unused = await(Future.join(ends).otherwiseEmpty());
-            Object unusedToo = await(vertx.close());
+            long deadline = System.nanoTime() + timeout.toNanos();
+            boolean drained = endsBy(Future.join(ends), deadline);
+            if (!endsBy(vertx.close(), deadline) || !drained) {
+                LOG.log(Level.WARNING, "the connections have not closed in time; the server stops without them");
+            }
         } finally {
             service.close();
             registry.close();

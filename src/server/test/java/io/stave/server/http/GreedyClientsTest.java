@@ -252,8 +252,8 @@ class GreedyClientsTest {
             for (SocketChannel channel : greedy) {
                 channel.close();
             }
-            server.destroy();
-            assertTrue(server.waitFor(60, TimeUnit.SECONDS), log.toString());
+            server.toHandle().destroy(); // unlike Process.destroy, it leaves the output open
+            assertTrue(server.waitFor(60, TimeUnit.SECONDS), log::toString);
             reader.join();
             assertTrue(!log.toString().contains("OutOfMemory"), log.toString());
         } finally {
