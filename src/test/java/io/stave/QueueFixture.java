@@ -2,11 +2,11 @@ package io.stave;
 
 import io.stave.DurableQueue.Lease;
 import io.stave.engine.Engine;
-import io.stave.engine.common.EngineSettings;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.QuietLog;
+import io.stave.engine.support.TestSettings;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -31,7 +31,8 @@ abstract class QueueFixture {
     @BeforeEach
     void open() {
         gates = new GateDirectory(disk);
-        store = Engine.open(gates, Options.defaults(), EngineSettings.DEFAULT);
+        // The sync marker of an idle store could take a fault or a gate that is meant for a call.
+        store = Engine.open(gates, Options.defaults(), TestSettings.NEVER_IDLE);
         queue = space().queue(Codec.STRING);
     }
 
