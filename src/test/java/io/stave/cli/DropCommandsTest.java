@@ -131,7 +131,7 @@ class DropCommandsTest {
         assertContains(
                 "\"mayHaveHeldDrops\":[\"" + home.getFileName(),
                 run(ExitCode.CORRUPTION, "repair", "--dry-run", "--json", store).replaceAll("\\s", ""));
-        assertContains("0 keys; dropped keys may be back", run(ExitCode.OK, "repair", store));
+        assertContains("files show; dropped keys may be back", run(ExitCode.OK, "repair", store));
     }
 
     @Test

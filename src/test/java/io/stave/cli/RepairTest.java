@@ -136,6 +136,17 @@ class RepairTest {
     }
 
     @Test
+    void repairThatFailsStillNamesTheLostKeys() throws IOException {
+        Path store = filled();
+        damage(store, 77);
+        Files.createFile(store.resolve("quarantine"));
+
+        CommandResult failed = CommandResult.of("repair", "--json", store);
+
+        assertTrue(failed.code() != 0 && failed.err().matches("(?s).*key-77.*has not finished.*"), failed::toString);
+    }
+
+    @Test
     void verifyCallsAMissingSegmentMissing() throws IOException {
         Path store = filled();
         Files.delete(damage(store, 77));

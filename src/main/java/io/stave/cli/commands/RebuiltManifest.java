@@ -50,7 +50,7 @@ public record RebuiltManifest(
         printer.line("rebuilt from", Units.counted(intactSegments, "intact segment"));
         printer.line("versions", "continue after " + lastVersion + "; change consumers must start over");
         printer.line("other losses", "a segment that was lost with its hint may be gone without a trace");
-        printer.line("backups", "keep them: they may have such writes");
+        printer.line("backups", "keep them: they may have its records");
         leftovers.forEach(leftover -> printer.line("set aside", leftover.file() + ": " + leftover.reason()));
         warnings.forEach(warning -> printer.line("warning", warning));
         if (undecided.isEmpty()) {

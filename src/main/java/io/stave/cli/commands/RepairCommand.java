@@ -88,6 +88,7 @@ public final class RepairCommand extends ReportingCommand<RepairFindings> {
     /** Where the report of a repair with losses was saved. If that has failed, all keys are printed. */
     private @Nullable Path report;
 
+    private @Nullable RepairPlan approved;
     private boolean unsaved;
     private boolean refused;
 
@@ -122,7 +123,23 @@ public final class RepairCommand extends ReportingCommand<RepairFindings> {
         }
     }
 
+    /** A repair can fail after it has given up records, for example on a full disk. Nothing else would name them. */
     private RepairFindings repair(Iterable<Generation> backups, ProgressReporter progress) throws IOException {
+        try {
+            return planAndExecute(backups, progress);
+        } catch (IOException | RuntimeException e) {
+            if (approved != null && approved.hasLosses()) {
+                progress.close();
+                RepairPrinter.showFailed(
+                        RepairFindings.of(store(), approved, null, bytes.form(), ExitCode.FAILED),
+                        new ReportPrinter(terminal.err(), terminal.errStyle()),
+                        bytes.form());
+            }
+            throw e;
+        }
+    }
+
+    private RepairFindings planAndExecute(Iterable<Generation> backups, ProgressReporter progress) throws IOException {
         progress.begin("reading every segment and blob");
         RepairPlan plan = dryRun
                 ? Repair.plan(store(), backups)
@@ -174,6 +191,7 @@ public final class RepairCommand extends ReportingCommand<RepairFindings> {
         if (refuses(plan)) {
             return false;
         }
+        approved = plan;
         plan.copies().forEach(copy -> progress.step("mending " + copy.file()));
         if (plan.rebuild() != null) {
             progress.step("rebuilding the MANIFEST");

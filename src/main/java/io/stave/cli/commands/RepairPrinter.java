@@ -10,6 +10,7 @@ import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.DesktopFiles;
 import io.stave.engine.repair.Damage;
 import io.stave.engine.repair.Repair;
+import io.stave.engine.segments.StoreFiles;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,6 +38,15 @@ final class RepairPrinter {
         all.showDamage(found);
         printer.heading("salvage");
         printer.line("lost in total", total(found));
+        printer.flush();
+    }
+
+    /** Prints what a repair that has failed was to give up, with all keys. */
+    static void showFailed(RepairFindings found, ReportPrinter printer, ByteEncoding form) {
+        new RepairPrinter(printer, form, Integer.MAX_VALUE).showDamage(found);
+        printer.heading("the repair has not finished");
+        printer.line("lost in total", total(found));
+        printer.line("Keep this report: these losses may be final already, and a second run then does not list them.");
         printer.flush();
     }
 
@@ -111,6 +121,10 @@ final class RepairPrinter {
             printer.line(style.good(style.tick()) + " the store is writable again, with "
                     + Units.counted(found.keys(), "key")
                     + (usesQuarantine(found) ? "; the damaged files are in " + quarantine : ""));
+            if (usesQuarantine(found) && Files.exists(Path.of(found.store(), StoreFiles.RESERVE))) {
+                printer.line("The disk is nearly full. Move " + quarantine
+                        + " to another one: even deletes may need its space.");
+            }
             if (found.lostKeys() > 0) {
                 printer.line(
                         "A backup may have values of the lost keys. A second repair cannot bring them back: restore the"

@@ -184,9 +184,7 @@ public final class Repair {
     }
 
     static void execute(StoreDirectory directory, RepairPlan plan) throws IOException {
-        if (!plan.isEmpty() && directory.exists(StoreFiles.RESERVE)) {
-            directory.delete(StoreFiles.RESERVE); // the disk may have no other room. The next open allocates it again
-        }
+        RepairSpace.borrowReserve(directory, plan);
         boolean keepsFiles =
                 plan.changesSegments() || !replacedFiles(directory, plan).isEmpty();
         try (StoreDirectory quarantine = keepsFiles ? directory.subdirectory(QUARANTINE) : null) {
