@@ -8,7 +8,7 @@
   <parent>
     <groupId>io.stave</groupId>
     <artifactId>stave-parent</artifactId>
-    <version>0.10.0-SNAPSHOT</version>
+    <version>0.10.0</version>
     <relativePath>../pom.xml</relativePath>
   </parent>
   <artifactId>stave-server</artifactId>

@@ -60,7 +60,7 @@ spec:
                 matchLabels: {app: stave}
       containers:
         - name: stave
-          image: stave:0.10.0-SNAPSHOT
+          image: stave:0.10.0
           command:
             - bash
             - -ec

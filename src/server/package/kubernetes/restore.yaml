@@ -12,7 +12,7 @@ spec:
       securityContext: {runAsNonRoot: true, runAsUser: 999, runAsGroup: 999, fsGroup: 999}
       containers:
         - name: restore
-          image: stave:0.10.0-SNAPSHOT
+          image: stave:0.10.0
           command:
             - bash
             - -ec
