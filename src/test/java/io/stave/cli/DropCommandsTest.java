@@ -131,7 +131,8 @@ class DropCommandsTest {
         assertContains(
                 "\"mayHaveHeldDrops\":[\"" + home.getFileName(),
                 run(ExitCode.CORRUPTION, "repair", "--dry-run", "--json", store).replaceAll("\\s", ""));
-        assertContains("files show; dropped keys may be back", run(ExitCode.OK, "repair", store));
+        assertContains(
+                "0 keys that the remaining files show; dropped keys may be back", run(ExitCode.OK, "repair", store));
     }
 
     @Test
