@@ -58,6 +58,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
@@ -278,20 +279,23 @@ public final class Server implements AutoCloseable {
     }
 
     private static <T> T await(Future<T> future) {
+        return join(future.toCompletionStage().toCompletableFuture());
+    }
+
+    private static <T> T join(CompletableFuture<T> future) {
         try {
-            return future.toCompletionStage().toCompletableFuture().join();
+            return future.join();
         } catch (CompletionException e) {
             throw e.getCause() instanceof RuntimeException cause ? cause : e;
         }
     }
 
-    /** Waits until the future succeeds or fails. Returns false at the deadline. */
+    /** Waits for the future, and throws its failure. Returns false at the deadline. */
     private static boolean endsBy(Future<?> future, long deadline) {
-        return future.toCompletionStage()
+        return join(future.toCompletionStage()
                 .toCompletableFuture()
-                .handle((result, failure) -> true)
-                .completeOnTimeout(false, deadline - System.nanoTime(), TimeUnit.NANOSECONDS)
-                .join();
+                .thenApply(result -> true)
+                .completeOnTimeout(false, deadline - System.nanoTime(), TimeUnit.NANOSECONDS));
     }
 
     /** For tests. */
@@ -460,7 +464,7 @@ public final class Server implements AutoCloseable {
         redises.forEach(server -> ends.add(server.shutdown(DRAIN_TIMEOUT)));
         try {
             long deadline = System.nanoTime() + timeout.toNanos();
-            boolean drained = endsBy(Future.join(ends), deadline);
+            boolean drained = endsBy(Future.join(ends).otherwiseEmpty(), deadline);
             if (!endsBy(vertx.close(), deadline) || !drained) {
                 LOG.log(Level.WARNING, "the connections have not closed in time; the server stops without them");
             }
