@@ -52,10 +52,16 @@ public final class Retention {
      * What the manifests and the listings show, without reading any other file.
      *
      * @param beforeRepairs the backups that do not expire, because they precede a lossy repair or a rollback
+     * @param lastOfEarlierStores the last backup of each library's store but the one with the newest backup. They do
+     *     not expire, because only a store's own backups replace them
      * @param incomplete those with a file that is missing, or that a verification or a restore has found damaged
      * @param unreadable those whose manifest is damaged
      */
-    public record Survey(Set<String> beforeRepairs, Set<String> incomplete, Set<String> unreadable) {}
+    public record Survey(
+            Set<String> beforeRepairs,
+            Set<String> lastOfEarlierStores,
+            Set<String> incomplete,
+            Set<String> unreadable) {}
 
     /** Reads every manifest, and passes it to {@code reader} in any thread. */
     public static Survey survey(Repository repository, BiConsumer<String, Backup> reader) {
@@ -66,7 +72,18 @@ public final class Retention {
                 .filter(backup -> !backup.getValue().whole)
                 .map(Map.Entry::getKey)
                 .collect(Collectors.toSet());
-        return new Survey(retention.decide().beforeRepairs(), incomplete, unreadable);
+        return new Survey(retention.decide().beforeRepairs(), retention.lastOfEarlierStores(), incomplete, unreadable);
+    }
+
+    private Set<String> lastOfEarlierStores() {
+        Set<String> seen = new HashSet<>();
+        Set<String> last = new HashSet<>();
+        newestFirst.forEach((id, backup) -> {
+            if (backup.withoutFiles.isOfStore() && seen.add(Backup.server(id)) && seen.size() > 1) {
+                last.add(id);
+            }
+        });
+        return last;
     }
 
     /** {@return a message for the operator, if this backup is the first after a lossy repair} */

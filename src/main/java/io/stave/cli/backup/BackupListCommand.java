@@ -11,14 +11,9 @@ import io.stave.cli.terminal.TextTable;
 import io.stave.cli.terminal.Units;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.Map;
-import java.util.NavigableSet;
-import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 
 /** {@code stave backup list}. */
@@ -33,18 +28,11 @@ public final class BackupListCommand extends TargetCommand {
     int run(ProgressReporter progress) throws IOException {
         try (Repository repository = open(false)) {
             Map<String, String[]> rows = new ConcurrentSkipListMap<>();
-            NavigableSet<String> ofStores = new ConcurrentSkipListSet<>();
-            Retention.Survey survey = Retention.survey(repository, (id, backup) -> {
-                rows.put(id, row(id, backup));
-                if (backup.isOfStore()) {
-                    ofStores.add(id);
-                }
-            });
-            Set<String> lastOfSeries = lastOfEarlierSeries(ofStores);
+            Retention.Survey survey = Retention.survey(repository, (id, backup) -> rows.put(id, row(id, backup)));
             rows.forEach((id, row) -> {
                 if (survey.beforeRepairs().contains(id)) {
                     row[row.length - 1] = "until deleted: precedes a repair or a rollback";
-                } else if (lastOfSeries.contains(id)) {
+                } else if (survey.lastOfEarlierStores().contains(id)) {
                     row[row.length - 1] = "until deleted: the last of its store";
                 }
             });
@@ -62,13 +50,6 @@ public final class BackupListCommand extends TargetCommand {
             }
             return ExitCode.OK;
         }
-    }
-
-    /** Only a store's own backups make its earlier ones expire, and a restored copy has usually taken its place. */
-    private static Set<String> lastOfEarlierSeries(NavigableSet<String> ids) {
-        Map<String, String> bySeries = new HashMap<>();
-        ids.forEach(id -> bySeries.put(Backup.server(id), id));
-        return bySeries.values().stream().filter(id -> !id.equals(ids.last())).collect(Collectors.toSet());
     }
 
     private static String[] row(String id, Backup backup) {

@@ -15,6 +15,7 @@ import io.stave.cli.terminal.Text;
 import io.stave.cli.terminal.Units;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -67,12 +68,14 @@ public final class BackupRestoreCommand extends TargetCommand {
         try (Repository repository = open(false)) {
             String id = repository.find(backup);
             Backup found = salvage ? repository.readDespiteDamage(id) : repository.read(id);
+            List<String> all = repository.list();
             if (backup == null) {
-                warnOfOtherSeries(repository, id);
+                warnOfOtherSeries(all, id);
             }
             progress.begin("restoring " + id);
             if (store != null) {
                 restoreStore(repository, id, found, store, progress);
+                printLaterBackups(all, id);
             } else if (found.isOfStore()) {
                 throw usage("this is the backup of a store: name its new directory with --store=DIR");
             } else {
@@ -83,8 +86,8 @@ public final class BackupRestoreCommand extends TargetCommand {
     }
 
     /** Nothing shows whether a restored copy has replaced its original, or was a rehearsal. */
-    private void warnOfOtherSeries(Repository repository, String id) {
-        repository.list().stream()
+    private void warnOfOtherSeries(List<String> all, String id) {
+        all.stream()
                 .filter(other -> !Backup.server(other).equals(Backup.server(id)))
                 .reduce((older, newer) -> newer)
                 .ifPresent(last -> warn("the newest backup is that of a restored copy. If that was only a rehearsal,"
@@ -106,7 +109,10 @@ public final class BackupRestoreCommand extends TargetCommand {
             throw StoreRestore.failure(path, e);
         }
         printRestored(found, path, progress);
-        repository.list().stream()
+    }
+
+    private void printLaterBackups(List<String> all, String id) {
+        all.stream()
                 .filter(other -> Backup.server(other).equals(Backup.server(id)) && other.compareTo(id) > 0)
                 .findFirst()
                 .ifPresent(next -> print("The backups from " + next + " on have later writes. If those were bad, run"
