@@ -13,7 +13,9 @@ import io.stave.Options;
 import io.stave.Stave;
 import io.stave.WriteOptions;
 import io.stave.backup.Backups;
+import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.repair.Repair;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -144,6 +146,22 @@ class RepairTest {
         CommandResult failed = CommandResult.of("repair", "--json", store);
 
         assertTrue(failed.code() != 0 && failed.err().matches("(?s).*key-77.*has not finished.*"), failed::toString);
+    }
+
+    @Test
+    void repairThatFailsAfterItsCommitStillNamesTheLostKeys() throws IOException {
+        Path store = filled();
+        damage(store, 77);
+        // Hints are written last, and this one cannot be.
+        long repaired = Repair.plan(store).manifest().segmentIdCeiling() + 1;
+        Path obstacle = store.resolve(HintFile.temporaryName(repaired));
+        Files.createDirectories(obstacle.resolve("content"));
+
+        CommandResult failed = CommandResult.of("repair", store);
+
+        assertTrue(failed.code() != 0 && failed.err().matches("(?s).*key-77.*has not finished.*"), failed::toString);
+        Files.move(obstacle, directory.resolve("obstacle"));
+        assertEquals(List.of(77), missing(store));
     }
 
     @Test

@@ -34,20 +34,21 @@ final class RepairPrinter {
 
     /** Prints what a restore with {@code --salvage} has found, with all keys, since it cannot be run again for them. */
     static void showSalvage(RepairFindings found, ReportPrinter printer) {
-        RepairPrinter all = new RepairPrinter(printer, ByteEncoding.AUTO, Integer.MAX_VALUE);
-        all.showDamage(found);
-        printer.heading("salvage");
-        printer.line("lost in total", total(found));
+        showAllLosses(found, printer, ByteEncoding.AUTO, "salvage");
         printer.flush();
     }
 
     /** Prints what a repair that has failed was to give up, with all keys. */
     static void showFailed(RepairFindings found, ReportPrinter printer, ByteEncoding form) {
-        new RepairPrinter(printer, form, Integer.MAX_VALUE).showDamage(found);
-        printer.heading("the repair has not finished");
-        printer.line("lost in total", total(found));
+        showAllLosses(found, printer, form, "the repair has not finished");
         printer.line("Keep this report: these losses may be final already, and a second run then does not list them.");
         printer.flush();
+    }
+
+    private static void showAllLosses(RepairFindings found, ReportPrinter printer, ByteEncoding form, String outcome) {
+        new RepairPrinter(printer, form, Integer.MAX_VALUE).showDamage(found);
+        printer.heading(outcome);
+        printer.line("lost in total", total(found));
     }
 
     void show(RepairFindings found) {
@@ -122,7 +123,7 @@ final class RepairPrinter {
                     + Units.counted(found.keys(), "key")
                     + (usesQuarantine(found) ? "; the damaged files are in " + quarantine : ""));
             if (usesQuarantine(found) && Files.exists(Path.of(found.store(), StoreFiles.RESERVE))) {
-                printer.line("The disk is nearly full. Move " + quarantine
+                printer.line("If the disk is nearly full, move " + quarantine
                         + " to another one: even deletes may need its space.");
             }
             if (found.lostKeys() > 0) {

@@ -15,8 +15,8 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ballast file {@value #NAME}. It is truncated when a MANIFEST, a merge or a delete would otherwise run out of
- * space, and regrown later. {@link DiskSpace} decides its length.
+ * The ballast file {@value StoreFiles#RESERVE}. It is truncated when a MANIFEST, a merge or a delete would otherwise
+ * run out of space, and regrown later. {@link DiskSpace} decides its length.
  *
  * <p>Other processes can use up space that is merely left free. Without room for a MANIFEST and some output, no merge
  * could start and a full store could not be emptied.
@@ -24,8 +24,6 @@ import org.jspecify.annotations.Nullable;
  * <p>It is never synced, and failures are only logged. Thread-safe.
  */
 public final class Reserve {
-
-    static final String NAME = StoreFiles.RESERVE;
 
     /** The file grows in steps of this size, so that a thread that needs space back is not blocked for long. */
     private static final int PIECE = 64 << 10;
@@ -72,10 +70,10 @@ public final class Reserve {
 
     /** Returns the length of the existing file, or 0 if it is unreadable, which must not fail the open. */
     private static long left(StoreDirectory directory) {
-        try (ReadableFile left = directory.exists(NAME) ? directory.open(NAME) : null) {
+        try (ReadableFile left = directory.exists(StoreFiles.RESERVE) ? directory.open(StoreFiles.RESERVE) : null) {
             return left == null ? 0 : left.length();
         } catch (IOException e) {
-            new StoreLog(directory.path()).debug("could not determine the length of " + NAME, e);
+            new StoreLog(directory.path()).debug("could not determine the length of " + StoreFiles.RESERVE, e);
             return 0;
         }
     }
@@ -89,7 +87,7 @@ public final class Reserve {
         try {
             if (!checked && length > 0) {
                 ByteBuffer last = ByteBuffer.allocate(1);
-                try (ReadableFile left = directory.open(NAME)) {
+                try (ReadableFile left = directory.open(StoreFiles.RESERVE)) {
                     left.read(last, length - 1);
                 }
                 if (last.get(0) == 0) {
@@ -98,7 +96,7 @@ public final class Reserve {
             }
             checked = true;
         } catch (IOException e) {
-            logger.debug("could not read " + NAME, e);
+            logger.debug("could not read " + StoreFiles.RESERVE, e);
         } finally {
             mutex.unlock();
         }
@@ -133,8 +131,8 @@ public final class Reserve {
             if (open == null) {
                 // A file left by an earlier process cannot be extended.
                 length = 0;
-                directory.delete(NAME);
-                open = directory.create(NAME);
+                directory.delete(StoreFiles.RESERVE);
+                open = directory.create(StoreFiles.RESERVE);
                 file = open;
             }
             int piece = (int) Math.min(PIECE, maxBytes - keptFree - length);
@@ -145,7 +143,7 @@ public final class Reserve {
             length += piece;
             return true;
         } catch (IOException e) {
-            logger.debug(NAME + " could not be extended", e);
+            logger.debug(StoreFiles.RESERVE + " could not be extended", e);
             cut(length);
             return false;
         } finally {
@@ -187,20 +185,20 @@ public final class Reserve {
     private void cut(long to) {
         try {
             if (to > 0) {
-                directory.truncate(NAME, to);
+                directory.truncate(StoreFiles.RESERVE, to);
                 length = to;
                 return;
             }
         } catch (IOException e) {
-            logger.debug(NAME + " could not be truncated; deleting it", e);
+            logger.debug(StoreFiles.RESERVE + " could not be truncated; deleting it", e);
         }
         length = 0;
         close();
         try {
-            directory.delete(NAME);
+            directory.delete(StoreFiles.RESERVE);
         } catch (IOException e) {
             logger.warn(
-                    NAME + " could not be deleted to make room: " + e
+                    StoreFiles.RESERVE + " could not be deleted to make room: " + e
                             + ". Check the disk, and delete the file once the store is closed.",
                     e);
         }
@@ -216,7 +214,7 @@ public final class Reserve {
                 open.close();
             }
         } catch (IOException e) {
-            logger.debug(NAME + " could not be closed", e);
+            logger.debug(StoreFiles.RESERVE + " could not be closed", e);
         } finally {
             mutex.unlock();
         }

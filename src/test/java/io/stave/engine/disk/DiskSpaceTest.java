@@ -25,6 +25,7 @@ import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.WritableFile;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.segments.StoreFiles;
 import io.stave.engine.segments.TestSegments;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
@@ -354,7 +355,7 @@ class DiskSpaceTest {
         assertTrue(disk.usableBytes() > all - held);
         disk.capacity(VOLUME);
         space.refill();
-        assertFalse(disk.exists(Reserve.NAME));
+        assertFalse(disk.exists(StoreFiles.RESERVE));
         assertFalse(space.tight());
         space.close();
         assertFalse(reserve.shrinkForManifest(1, 0));
@@ -393,7 +394,7 @@ class DiskSpaceTest {
     @Test
     void reserveThatAPowerLossHasLeftWithoutBlocksIsAllocatedAgain() throws IOException {
         disk.capacity(8 << 20);
-        try (WritableFile file = disk.create(Reserve.NAME)) {
+        try (WritableFile file = disk.create(StoreFiles.RESERVE)) {
             file.extend(MERGE + DELETES);
         }
         space(SEGMENT).refill();

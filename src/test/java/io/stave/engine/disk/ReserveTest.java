@@ -17,6 +17,7 @@ import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Fault;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.Keys;
+import io.stave.engine.segments.StoreFiles;
 import io.stave.engine.support.QuietLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -71,7 +72,7 @@ class ReserveTest {
         assertEquals(usable - 2 * PIECE, directory.usableBytes());
         assertTrue(reserve.shrink(1 << 20), "shrinks to zero");
         assertFalse(reserve.shrink(1), "nothing is left");
-        assertFalse(directory.exists(Reserve.NAME));
+        assertFalse(directory.exists(StoreFiles.RESERVE));
         assertEquals(usable, directory.usableBytes());
         assertEquals(List.of(), directory.leaks());
     }
@@ -82,7 +83,7 @@ class ReserveTest {
         assertTrue(reserve.shrink(Long.MAX_VALUE));
         assertFalse(reserve.shrink(Long.MAX_VALUE));
         assertEquals(0, reserve.bytes());
-        assertFalse(directory.exists(Reserve.NAME));
+        assertFalse(directory.exists(StoreFiles.RESERVE));
     }
 
     @Test
@@ -91,11 +92,11 @@ class ReserveTest {
         directory.failAt(1, Fault.ENOSPC.on(Fault.Call.WRITE));
         assertFalse(reserve.grow(2 * PIECE));
         assertEquals(PIECE, reserve.bytes());
-        assertEquals(PIECE, directory.content(Reserve.NAME).length, "the partial growth is rolled back");
+        assertEquals(PIECE, directory.content(StoreFiles.RESERVE).length, "the partial growth is rolled back");
         assertTrue(reserve.grow(2 * PIECE));
         directory.failAt(1, Fault.EIO.on(Fault.Call.TRUNCATE));
         assertTrue(reserve.shrink(1));
-        assertFalse(directory.exists(Reserve.NAME), "the file is deleted if it cannot be truncated");
+        assertFalse(directory.exists(StoreFiles.RESERVE), "the file is deleted if it cannot be truncated");
         assertEquals(0, reserve.bytes());
     }
 
@@ -108,7 +109,7 @@ class ReserveTest {
         assertEquals(PIECE, next.bytes());
         assertTrue(next.grow(3 * PIECE), "a file left by another process is rewritten from the start");
         next.close();
-        assertEquals(PIECE, directory.content(Reserve.NAME).length);
+        assertEquals(PIECE, directory.content(StoreFiles.RESERVE).length);
         assertEquals(List.of(), directory.leaks());
     }
 
@@ -117,7 +118,7 @@ class ReserveTest {
     }
 
     private long length() throws IOException {
-        return directory.exists(Reserve.NAME) ? directory.content(Reserve.NAME).length : 0;
+        return directory.exists(StoreFiles.RESERVE) ? directory.content(StoreFiles.RESERVE).length : 0;
     }
 
     /** Returns a store with some segments and a RESERVE file, on a disk that a foreign file then fills completely. */
