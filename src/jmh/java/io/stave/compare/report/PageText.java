@@ -169,9 +169,10 @@ final class PageText {
                         + " separate measurements, RocksDB compresses better and opens sooner after a clean close."
                         + " SQLite and RocksDB win the bold rows of the next tables, such as checkpoints and drops.")
                 + paragraph(
-                        "During merges, RocksDB's puts have a lower p99. That benchmark fills the peers' stores after Stave's,"
-                                + " on the same disk. Stave allows less garbage on a fuller disk, and throttles the writer"
-                                + " until the excess is merged.");
+                        "During merges, RocksDB's puts have a lower p99. The likely cause of Stave's highest figures is"
+                                + " throttling. That benchmark fills the peers' stores after Stave's, on the same disk."
+                                + " Stave allows less garbage on a fuller disk, and slows the writer until the excess is"
+                                + " merged.");
     }
 
     static String limits() {
