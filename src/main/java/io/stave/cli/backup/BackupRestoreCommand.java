@@ -91,7 +91,8 @@ public final class BackupRestoreCommand extends TargetCommand {
                 .filter(other -> !Backup.server(other).equals(Backup.server(id)))
                 .reduce((older, newer) -> newer)
                 .ifPresent(last -> warn("the newest backup is that of a restored copy. If that was only a rehearsal,"
-                        + " restore the last backup from before it instead: " + last));
+                        + " restore the last backup from before it instead: " + last
+                        + ". That one may have writes which the restore was meant to undo"));
     }
 
     private void restoreStore(Repository repository, String id, Backup found, Path path, ProgressReporter progress) {

@@ -16,6 +16,7 @@ import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Text;
+import io.stave.cli.terminal.Units;
 import io.stave.engine.repair.CheckpointGenerations;
 import io.stave.engine.repair.Damage;
 import io.stave.engine.repair.Generation;
@@ -91,6 +92,7 @@ public final class RepairCommand extends ReportingCommand<RepairFindings> {
     private @Nullable RepairPlan approved;
     private boolean unsaved;
     private boolean refused;
+    private long missingBytes;
 
     public RepairCommand(Terminal terminal) {
         super(terminal);
@@ -146,6 +148,7 @@ public final class RepairCommand extends ReportingCommand<RepairFindings> {
                 : Repair.run(store(), backups, found -> approve(found, progress));
         refused = refuses(plan);
         if (plan.isEmpty() || dryRun || refused) {
+            missingBytes = plan.isEmpty() ? 0 : Repair.missingBytes(store(), plan);
             return RepairFindings.of(
                     store(), plan, null, bytes.form(), plan.isEmpty() ? ExitCode.OK : ExitCode.CORRUPTION);
         }
@@ -217,6 +220,10 @@ public final class RepairCommand extends ReportingCommand<RepairFindings> {
             printer.line(
                     "If this store was restored from an earlier backup, and has no backup of its own yet, this repair"
                             + " brings back the writes that the restore has undone. Restore that backup again instead.");
+        }
+        if (missingBytes > 0) {
+            printer.line("The disk may be too full for this repair. Free " + Units.bytes(missingBytes)
+                    + " outside the store, or copy the store to a larger disk.");
         }
         if (refused) {
             printer.line("--no-loss has refused this repair"

@@ -12,6 +12,7 @@ import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
+import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -219,12 +220,24 @@ public final class DiskSpace {
 
     /** Returns the remedy for a full store, as sentences that start with a space, or null for the usual one. */
     public @Nullable String advice() {
-        String advice = limit.isBinding() ? limit.advice() : links.advice();
+        String advice = limit.isBinding() ? limit.advice() : withQuarantine(links.advice());
         long held = pinnedBytes.getAsLong();
         return held == 0
                 ? advice
                 : " Obsolete files of " + held + " bytes are still in use. If a snapshot or a transaction is open,"
                         + " close it." + Objects.requireNonNullElse(advice, USUAL_ADVICE);
+    }
+
+    /** A repair on a full disk leaves its damaged files where the reserve was. */
+    private @Nullable String withQuarantine(@Nullable String advice) {
+        try {
+            return directory.exists(StoreFiles.QUARANTINE)
+                    ? " If a repair has left files in the store's directory '" + StoreFiles.QUARANTINE
+                            + "', move it to another disk." + Objects.requireNonNullElse(advice, USUAL_ADVICE)
+                    : advice;
+        } catch (IOException e) {
+            return advice;
+        }
     }
 
     /**
@@ -451,6 +464,9 @@ public final class DiskSpace {
                 ? ""
                 : " Its records take " + bytes + " bytes, and indexing and merging them another " + (needed - bytes)
                         + ".";
+        if (urgent && spendable < 0) {
+            parts += " It needs at least " + (needed - spendable) + " more free bytes, since merges need room too.";
+        }
         String advice =
                 Objects.requireNonNullElse(advice(), USUAL_ADVICE + (urgent ? " A shorter batch may fit." : ""));
         return new StoreFullException(

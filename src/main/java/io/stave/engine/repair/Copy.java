@@ -40,9 +40,13 @@ public record Copy(String file, String generation, Content content, Check check)
         check.verify(trial);
     }
 
+    String temporaryName() {
+        return file + ".tmp";
+    }
+
     /** Replaces the store's file once what was written has been verified. Does not fsync the directory. */
     void install(StoreDirectory store) throws IOException {
-        String temporary = file + ".tmp";
+        String temporary = temporaryName();
         store.delete(temporary);
         try (ReadableFile from = content.open()) {
             FileCopy.write(from, store, temporary, piece -> {});

@@ -39,6 +39,7 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -77,6 +78,9 @@ public final class Repair {
     private final RepairPlan plan;
     private final Drops drops;
     private long lastId;
+
+    /** Whether the MANIFEST or {@code MERGED} may list the new segments. */
+    private boolean mayBeListed;
 
     private Repair(StoreDirectory directory, RepairPlan plan) {
         this.drops = plan.unfinishedDrops();
@@ -178,8 +182,16 @@ public final class Repair {
         } catch (NoSpaceException e) {
             throw new StoreFullException(
                     "repairing " + store,
-                    " Nothing more is lost. Free disk space outside the store, or copy the store to a larger disk, and repair it again.",
+                    " Nothing more is lost. Free disk space outside the store, or copy the store to a larger disk, and"
+                            + " repair it again. --dry-run says how much is missing.",
                     e);
+        }
+    }
+
+    /** Returns how many bytes of the store's disk must be freed before a repair is sure to fit. */
+    public static long missingBytes(Path store, RepairPlan plan) throws IOException {
+        try (StoreDirectory directory = ReadOnlyDirectory.open(store)) {
+            return RepairSpace.missingBytes(directory, plan);
         }
     }
 
@@ -206,14 +218,7 @@ public final class Repair {
     /** {@code quarantine} is needed only if the plan replaces files. */
     static void execute(StoreDirectory directory, @Nullable StoreDirectory quarantine, RepairPlan plan)
             throws IOException {
-        List<String> replaced = replacedFiles(directory, plan);
-        if (!replaced.isEmpty()) {
-            new Quarantine(directory, Objects.requireNonNull(quarantine)).keep(replaced);
-        }
-        for (Copy copy : plan.copies()) {
-            copy.install(directory);
-            directory.forceNames();
-        }
+        installCopies(directory, quarantine, plan);
         if (plan.changesSegments()) {
             replaceSegments(directory, Objects.requireNonNull(quarantine), plan);
         } else if (plan.mayLoseRecords()) {
@@ -230,14 +235,40 @@ public final class Repair {
         replaceHints(directory, plan);
     }
 
+    private static void installCopies(StoreDirectory directory, @Nullable StoreDirectory quarantine, RepairPlan plan)
+            throws IOException {
+        List<String> replaced = replacedFiles(directory, plan);
+        try {
+            if (!replaced.isEmpty()) {
+                new Quarantine(directory, Objects.requireNonNull(quarantine)).keep(replaced);
+            }
+            for (Copy copy : plan.copies()) {
+                copy.install(directory);
+                directory.forceNames();
+            }
+        } catch (NoSpaceException e) {
+            List<String> written =
+                    plan.copies().stream().map(Copy::temporaryName).toList();
+            RepairSpace.giveBack(directory, quarantine, plan, written, e);
+            throw e;
+        }
+    }
+
     static void replaceSegments(StoreDirectory directory, StoreDirectory quarantine, RepairPlan plan)
             throws IOException {
         Set<String> leaving = new TreeSet<>(plan.replaced());
         leaving.addAll(ManifestCheck.unlistedWithData(directory, plan.manifest()));
         leaving.addAll(OrphanedBlobs.find(directory, plan));
         Repair repair = new Repair(directory, plan);
-        new Quarantine(directory, quarantine).keep(repair.filesToKeep(leaving));
-        repair.run(leaving);
+        try {
+            new Quarantine(directory, quarantine).keep(repair.filesToKeep(leaving));
+            repair.run(leaving);
+        } catch (NoSpaceException e) {
+            if (!repair.mayBeListed) {
+                RepairSpace.giveBack(directory, quarantine, plan, repair.newSegments(), e);
+            }
+            throw e;
+        }
     }
 
     /** Returns what the new MANIFEST remembers, so that opens and backups keep other copies of the losses (I20). */
@@ -259,6 +290,12 @@ public final class Repair {
             directory.delete(HintFile.name(segment.id()));
         }
         HintRebuild.writeMissing(directory);
+    }
+
+    private List<String> newSegments() {
+        return LongStream.rangeClosed(plan.manifest().segmentIdCeiling() + 1, lastId)
+                .mapToObj(SegmentNames::segment)
+                .toList();
     }
 
     private Set<String> filesToKeep(Set<String> leaving) throws IOException {
@@ -300,6 +337,7 @@ public final class Repair {
         directory.forceNames();
         Manifest repaired =
                 reserved.withSegments(segments).withDrops(unfinished).withLosses(losses(plan, leaving));
+        mayBeListed = true;
         if (plan.rebuild() != null) {
             marker.delete(directory);
             prepareForNewManifest(repaired);

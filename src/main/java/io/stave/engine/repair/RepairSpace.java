@@ -1,12 +1,21 @@
 package io.stave.engine.repair;
 
+import io.stave.engine.format.hint.HintFile;
+import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.segments.Quarantine;
 import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
-/** Makes room for a repair on a full disk. The files that it replaces stay in quarantine, and so free nothing. */
+/** Handles a full disk during a repair. The files that it replaces stay in quarantine, and so free nothing. */
 final class RepairSpace {
+
+    /** For the MANIFEST and the next open. Hints are written only if they fit. */
+    private static final long MAX_MARGIN = 4 << 20;
 
     private RepairSpace() {}
 
@@ -16,14 +25,56 @@ final class RepairSpace {
      */
     static void borrowReserve(StoreDirectory store, RepairPlan plan) {
         try {
-            long reserve = plan.isEmpty() ? 0 : length(store, StoreFiles.RESERVE);
-            // The last quarter is for hints, the MANIFEST and the next open.
-            if (reserve > 0 && maxSegmentAndBlobBytes(store, plan) <= store.usableBytes() + reserve / 4 * 3) {
+            if (!plan.isEmpty() && store.exists(StoreFiles.RESERVE) && missingBytes(store, plan) == 0) {
                 store.delete(StoreFiles.RESERVE);
             }
         } catch (IOException e) {
             // The repair may fit without it, and otherwise reports the full disk.
         }
+    }
+
+    /** Returns how many bytes must be freed before the repair is sure to fit, with the reserve. */
+    static long missingBytes(StoreDirectory store, RepairPlan plan) throws IOException {
+        long needed = maxSegmentAndBlobBytes(store, plan);
+        long reserve = length(store, StoreFiles.RESERVE);
+        long margin = Math.min(MAX_MARGIN, Math.max(needed, reserve) / 4);
+        return Math.max(0, needed + margin - reserve - store.usableBytes());
+    }
+
+    /**
+     * Returns the space of a repair that has run out of it before its commit, so that the store can still be emptied.
+     *
+     * @param written files that no MANIFEST lists
+     */
+    static void giveBack(
+            StoreDirectory store,
+            @Nullable StoreDirectory quarantine,
+            RepairPlan plan,
+            List<String> written,
+            NoSpaceException failure) {
+        try {
+            for (String name : written) {
+                store.delete(name);
+            }
+            if (quarantine != null) {
+                new Quarantine(store, quarantine).release(filesInUse(plan));
+            }
+        } catch (IOException e) {
+            failure.addSuppressed(e);
+        }
+    }
+
+    /**
+     * The files in quarantine that the store goes on using. An open may delete the others, such as unlisted segments.
+     */
+    private static List<String> filesInUse(RepairPlan plan) {
+        List<String> names = new ArrayList<>();
+        plan.copies().forEach(copy -> names.add(copy.file()));
+        for (Damage damage : plan.ownDamages()) {
+            names.add(damage.file());
+            names.add(HintFile.name(damage.segment().id()));
+        }
+        return names;
     }
 
     private static long maxSegmentAndBlobBytes(StoreDirectory store, RepairPlan plan) throws IOException {

@@ -35,12 +35,24 @@ public final class Quarantine {
         directory.forceNames();
     }
 
+    /**
+     * Undoes {@link #keep} for those of the files that the store still has. Their links would keep merges from freeing
+     * space. No open may be about to delete them.
+     */
+    public void release(Collection<String> names) throws IOException {
+        for (String name : names) {
+            if (directory.exists(name) && store.exists(name) && isDuplicate(name)) {
+                directory.delete(name);
+            }
+        }
+    }
+
     /** Renames an earlier file of this name, unless an interrupted attempt has made it from the same file. */
     private void vacate(String name) throws IOException {
         if (!directory.exists(name)) {
             return;
         }
-        if (directory.shares(store, name) || isPrefix(name)) {
+        if (isDuplicate(name)) {
             directory.delete(name);
             return;
         }
@@ -50,6 +62,10 @@ public final class Quarantine {
         }
         directory.rename(name, name + "." + number);
         directory.forceNames();
+    }
+
+    private boolean isDuplicate(String name) throws IOException {
+        return directory.shares(store, name) || isPrefix(name);
     }
 
     private boolean isPrefix(String name) throws IOException {
