@@ -143,12 +143,9 @@ public final class RepairCommand extends ReportingCommand<RepairFindings> {
 
     private RepairFindings planAndExecute(Iterable<Generation> backups, ProgressReporter progress) throws IOException {
         progress.begin("reading every segment and blob");
-        RepairPlan plan = dryRun
-                ? Repair.plan(store(), backups)
-                : Repair.run(store(), backups, found -> approve(found, progress));
+        RepairPlan plan = dryRun ? preview(backups) : Repair.run(store(), backups, found -> approve(found, progress));
         refused = refuses(plan);
         if (plan.isEmpty() || dryRun || refused) {
-            missingBytes = plan.isEmpty() ? 0 : Repair.missingBytes(store(), plan);
             return RepairFindings.of(
                     store(), plan, null, bytes.form(), plan.isEmpty() ? ExitCode.OK : ExitCode.CORRUPTION);
         }
@@ -164,6 +161,12 @@ public final class RepairCommand extends ReportingCommand<RepairFindings> {
             save(found);
         }
         return found;
+    }
+
+    private RepairPlan preview(Iterable<Generation> backups) throws IOException {
+        Repair.Preview preview = Repair.preview(store(), backups);
+        missingBytes = preview.missingBytes();
+        return preview.plan();
     }
 
     /** Only the MANIFEST proves that no segment is missing. */

@@ -465,12 +465,22 @@ public final class DiskSpace {
                 : " Its records take " + bytes + " bytes, and indexing and merging them another " + (needed - bytes)
                         + ".";
         if (urgent && spendable < 0) {
-            parts += " It needs at least " + (needed - spendable) + " more free bytes, since merges need room too.";
+            parts += missingReserve();
         }
-        String advice =
-                Objects.requireNonNullElse(advice(), USUAL_ADVICE + (urgent ? " A shorter batch may fit." : ""));
+        String advice = Objects.requireNonNullElse(
+                advice(), USUAL_ADVICE + (urgent && spendable > 0 ? " A shorter batch may fit." : ""));
         return new StoreFullException(
                 directory.path().toString(), needed, Math.max(0, spendable), " The write was undone." + parts + advice);
+    }
+
+    /** Freeing less may not help, since deletes leave room for the longest copy that has become possible. */
+    private String missingReserve() {
+        try {
+            long missing = shares().reserve() - file.all();
+            return missing <= 0 ? "" : " The reserve for deletes and merges lacks " + missing + " bytes.";
+        } catch (IOException e) {
+            return "";
+        }
     }
 
     // ---- The methods below may be called from any thread.

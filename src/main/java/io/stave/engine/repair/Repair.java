@@ -96,13 +96,19 @@ public final class Repair {
      * @throws io.stave.CorruptionException if a segment was renamed or comes from another store
      */
     public static RepairPlan plan(Path store) throws IOException {
-        return plan(store, List.of());
+        try (StoreDirectory directory = ReadOnlyDirectory.open(store)) {
+            return planFrom(directory, Repair::plan, List.of());
+        }
     }
 
-    /** The same with backups, which are searched in order for what the store has lost. */
-    public static RepairPlan plan(Path store, Iterable<Generation> backups) throws IOException {
+    /** A plan, and the bytes that must be freed before its repair is sure to fit on the disk. */
+    public record Preview(RepairPlan plan, long missingBytes) {}
+
+    /** Like {@link #plan(Path)}, with backups, which are searched in order for what the store has lost. */
+    public static Preview preview(Path store, Iterable<Generation> backups) throws IOException {
         try (StoreDirectory directory = ReadOnlyDirectory.open(store)) {
-            return planFrom(directory, Repair::plan, backups);
+            RepairPlan plan = planFrom(directory, Repair::plan, backups);
+            return new Preview(plan, plan.isEmpty() ? 0 : RepairSpace.missingBytes(directory, plan));
         }
     }
 
@@ -185,13 +191,6 @@ public final class Repair {
                     " Nothing more is lost. Free disk space outside the store, or copy the store to a larger disk, and"
                             + " repair it again. --dry-run says how much is missing.",
                     e);
-        }
-    }
-
-    /** Returns how many bytes of the store's disk must be freed before a repair is sure to fit. */
-    public static long missingBytes(Path store, RepairPlan plan) throws IOException {
-        try (StoreDirectory directory = ReadOnlyDirectory.open(store)) {
-            return RepairSpace.missingBytes(directory, plan);
         }
     }
 

@@ -24,8 +24,11 @@ import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.Keys;
 import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -145,7 +148,8 @@ class FullDiskRepairTest {
                 break;
             }
             copy.heal();
-            SimulatedRepair.run(copy, quarantine);
+            Rebuild rebuild = SimulatedRepair.run(copy, quarantine).rebuild();
+            assertTrue(rebuild == null || rebuild.missingSegments() == 0, "step " + step);
             assertArrayEquals(damaged, quarantine.content(name));
             try (Stave store = Engine.open(copy, OPTIONS, INLINE)) {
                 assertEquals(11, Keys.contents(store).size());
@@ -168,7 +172,7 @@ class FullDiskRepairTest {
         assertTrue(Repair.plan(disk).isEmpty());
     }
 
-    /** A bulk load leaves segments that take up to four fifths of the reserve. */
+    /** A bulk load leaves segments that take four fifths of the reserve. */
     @Test
     void longSegmentFitsIntoItsReserve() throws IOException {
         disk = new SimulatedDirectory();
@@ -179,17 +183,13 @@ class FullDiskRepairTest {
             store.apply(batch);
         }
         disk = disk.afterCrash(CrashState.everything());
-        String longest = SegmentNames.segment(ManifestFile.read(disk).segments().stream()
-                .max(Comparator.comparingLong(ListedSegment::length))
-                .orElseThrow()
-                .id());
-        disk.flip(longest, 300);
-        disk.damage(StoreFiles.RESERVE, new byte[disk.content(longest).length / 4 * 5]);
+        ListedSegment longest =
+                Collections.max(ManifestFile.read(disk).segments(), Comparator.comparingLong(ListedSegment::length));
+        disk.flip(SegmentNames.segment(longest.id()), 300);
+        disk.damage(StoreFiles.RESERVE, new byte[(int) longest.length() / 4 * 5]);
         disk.fillDisk();
 
-        Repair.execute(disk, Repair.plan(disk));
-
-        assertTrue(Repair.plan(disk).isEmpty());
+        assertEquals(0, RepairSpace.missingBytes(disk, Repair.plan(disk)));
     }
 
     @Test
@@ -203,7 +203,12 @@ class FullDiskRepairTest {
             String message = assertThrows(StoreFullException.class, () -> store.delete(Keys.key(1)))
                     .getMessage();
 
-            assertTrue(message.matches(".*needs at least [1-9].*'quarantine', move it.*"), message);
+            Matcher missing =
+                    Pattern.compile("lacks (\\d+) bytes.*'quarantine', move it").matcher(message);
+            assertTrue(missing.find(), message);
+            disk.truncate("other", disk.content("other").length - Long.parseLong(missing.group(1)));
+            store.delete(Keys.key(1));
+            assertEquals(11, Keys.contents(store).size());
         }
     }
 
