@@ -24,6 +24,8 @@ import io.stave.engine.model.Keys;
 import io.stave.engine.model.SimulatedProcess;
 import io.stave.engine.segments.MergedFile;
 import java.io.IOException;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
@@ -37,8 +39,14 @@ class LostSegmentRebuildTest {
     private final SimulatedDirectory disk = new SimulatedDirectory();
     private final SimulatedDirectory quarantine = new SimulatedDirectory();
 
+    /** Simulated directories have no random numbers, so only the time of an open tells the epochs of forks apart. */
+    private static Options openedAt(int millis) {
+        return OPTIONS.clock(
+                InstantSource.fixed(Instant.parse("2020-01-01T00:00:00Z").plusMillis(millis)));
+    }
+
     private static void put(SimulatedDirectory files, int key) {
-        try (Stave store = Engine.open(new SimulatedProcess(files), OPTIONS, INLINE)) {
+        try (Stave store = Engine.open(new SimulatedProcess(files), openedAt(key), INLINE)) {
             store.put(Keys.key(0), new byte[10]);
             store.put(Keys.key(key), Keys.value(key, 100));
         }
@@ -363,7 +371,7 @@ class LostSegmentRebuildTest {
 
     private static SimulatedDirectory afterPut(SimulatedDirectory before, int key) {
         SimulatedDirectory disk = before.afterCrash(CrashState.everything());
-        try (Stave store = Engine.open(disk, Options.defaults().mergePolicy(MergePolicy.manual()), INLINE)) {
+        try (Stave store = Engine.open(disk, openedAt(key), INLINE)) {
             store.put(Keys.key(key), Keys.value(key, 100));
         }
         return disk.afterCrash(CrashState.everything());
