@@ -15,12 +15,14 @@ import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceTransaction;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that writes are fsynced before they are acknowledged, since a power cut loses everything else. */
 class FsyncTest {
 
+    private static final int WRITES = 20;
     private static final Put PUT = new Put(NamespacedKey.of(Namespace.DEFAULT, new byte[] {1}), new byte[] {2});
 
     private final WatchedFileSystem files = new WatchedFileSystem();
@@ -32,14 +34,24 @@ class FsyncTest {
         return files.events().stream().anyMatch(event -> event.startsWith("fdatasync"));
     }
 
+    /** A store also syncs when its writers pause, so one fsync proves nothing. */
+    private boolean fsyncsEach(Runnable write) {
+        for (int i = 0; i < WRITES; i++) {
+            boolean unused = wasFsynced();
+            write.run();
+            if (!wasFsynced()) {
+                return false;
+            }
+        }
+        return true;
+    }
+
     private boolean fsyncsWrites(Durability durability) {
         Path store = files.watched(directory.resolve(durability + "/store"));
         try (StandaloneService server = StandaloneService.open(store, durability, Map.of())) {
-            boolean unused = wasFsynced();
-            assertTrue(server.execute(ServiceTransaction.of(PUT), Consistency.QUORUM)
+            return fsyncsEach(() -> assertTrue(server.execute(ServiceTransaction.of(PUT), Consistency.QUORUM)
                     .join()
-                    .applied());
-            return wasFsynced();
+                    .applied()));
         }
     }
 
@@ -52,10 +64,11 @@ class FsyncTest {
     @Test
     void hintedHandOffsAreFsyncedBeforeTheyAreAcknowledged() {
         try (HandOffStore store = new HandOffStore(files.watched(directory.resolve("kept")))) {
-            store.accept("a:1:2", new HandOff(PUT, 1, 1, 1));
-            boolean unused = wasFsynced();
-            store.accept("a:1:2", new HandOff(PUT, 2, 2, 2));
-            assertTrue(wasFsynced());
+            AtomicLong count = new AtomicLong();
+            assertTrue(fsyncsEach(() -> {
+                long next = count.incrementAndGet();
+                store.accept("a:1:2", new HandOff(PUT, next, next, next));
+            }));
         }
     }
 }
