@@ -151,7 +151,8 @@ final class SimulatedRaft extends NodeImpl {
      * @param isTransfer whether this is a leadership transfer, so that peers need not wait for the leader to time out
      */
     void startElection(boolean isTransfer) {
-        if (role == State.STATE_LEADER) {
+        // JRaft applies nothing after an error, and the failed replica still holds the entries that it has not stored.
+        if (role == State.STATE_LEADER || !role.isActive()) {
             return;
         }
         follow(null);
