@@ -119,9 +119,13 @@ final class CacheIndex {
         return ABSENT;
     }
 
-    /** Counts an access, unless the slot has changed. Any thread may call it. A hot key's slot is not written. */
+    /**
+     * Counts an access, unless the slot has changed. Any thread may call it. A hot key's slot is not written. Nor is
+     * one that a removal has emptied since {@link #find}: any zero would match it, also in a page that now holds
+     * records.
+     */
     void touch(int at, long slot) {
-        if (frequency(slot) < MAX_FREQUENCY) {
+        if (slot != EMPTY && frequency(slot) < MAX_FREQUENCY) {
             pages[at >>> pageBits].compareAndSet(offset(at), slot, slot + (1L << POSITION_BITS));
         }
     }

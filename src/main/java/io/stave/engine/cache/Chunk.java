@@ -48,8 +48,9 @@ final class Chunk {
         return ENTRY_HEADER + ((recordLength + Long.BYTES - 1) & -Long.BYTES);
     }
 
+    /** Clears the bit that every slot has, so that a late {@link CacheIndex#touch} cannot take a header for a slot. */
     private static long header(long hash, int length) {
-        return (hash & ~LENGTH_MASK) | length;
+        return (hash & ~LENGTH_MASK & ~(1L << CacheIndex.HASH_SHIFT)) | length;
     }
 
     /** The hash of an entry, as far as the index uses it. */
