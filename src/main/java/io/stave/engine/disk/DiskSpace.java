@@ -12,12 +12,10 @@ import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Segment;
-import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
@@ -73,9 +71,6 @@ public final class DiskSpace {
     /** A store above its limit may grow by 1/N for tombstones, in addition to the room for a merge. */
     private static final int OVERDRAFT_SHARES = 8;
 
-    private static final String USUAL_ADVICE =
-            " Free disk space, or delete keys and merge. If a delete was refused, merge, then retry it.";
-
     private final StoreDirectory directory;
     private final DiskLimit limit;
     private final LiveSegments segments;
@@ -87,15 +82,13 @@ public final class DiskSpace {
     private final StoreLog logger;
     private final MergeSpace round;
     private final HardLinks links;
+    private final SpaceAdvice advice;
     private final Shortage ofPuts = new Shortage();
     private final Shortage ofDeletes = new Shortage();
     private final LongSegments longSegments;
 
     /** Deletes files that only save time, and returns whether there were any. */
     private volatile BooleanSupplier evictCache = () -> false;
-
-    /** The length of the obsolete files that snapshots and checkpoints keep. */
-    private volatile LongSupplier pinnedBytes = () -> 0;
 
     /** Bytes that may be appended before free space is checked again. */
     private long credit;
@@ -155,6 +148,7 @@ public final class DiskSpace {
         this.logger = new StoreLog(directory.path());
         this.round = new MergeSpace(limit);
         this.links = new HardLinks(directory, segments::list);
+        this.advice = new SpaceAdvice(limit, links);
         this.longSegments = new LongSegments(segments, sizing);
     }
 
@@ -218,26 +212,8 @@ public final class DiskSpace {
         return limit.isBinding() ? List.of() : links.find();
     }
 
-    /** Returns the remedy for a full store, as sentences that start with a space, or null for the usual one. */
-    public @Nullable String advice() {
-        String advice = limit.isBinding() ? limit.advice() : withQuarantine(links.advice());
-        long held = pinnedBytes.getAsLong();
-        return held == 0
-                ? advice
-                : " Obsolete files of " + held + " bytes are still in use. If a snapshot or a transaction is open,"
-                        + " close it." + Objects.requireNonNullElse(advice, USUAL_ADVICE);
-    }
-
-    /** A repair on a full disk leaves its damaged files where the reserve was. */
-    private @Nullable String withQuarantine(@Nullable String advice) {
-        try {
-            return directory.exists(StoreFiles.QUARANTINE)
-                    ? " If a repair has left files in the store's directory '" + StoreFiles.QUARANTINE
-                            + "', move it to another disk." + Objects.requireNonNullElse(advice, USUAL_ADVICE)
-                    : advice;
-        } catch (IOException e) {
-            return advice;
-        }
+    public SpaceAdvice advice() {
+        return advice;
     }
 
     /**
@@ -467,10 +443,9 @@ public final class DiskSpace {
         if (urgent && spendable < 0) {
             parts += missingReserve();
         }
-        String advice = Objects.requireNonNullElse(
-                advice(), USUAL_ADVICE + (urgent && spendable > 0 ? " A shorter batch may fit." : ""));
+        String remedy = advice.remedy(SpaceAdvice.USUAL + (urgent && spendable > 0 ? " A shorter batch may fit." : ""));
         return new StoreFullException(
-                directory.path().toString(), needed, Math.max(0, spendable), " The write was undone." + parts + advice);
+                directory.path().toString(), needed, Math.max(0, spendable), " The write was undone." + parts + remedy);
     }
 
     /** Freeing less may not help, since deletes leave room for the longest copy that has become possible. */
@@ -488,11 +463,6 @@ public final class DiskSpace {
     /** Registers the cache that is evicted before space runs low. {@code evict} must not wait for the write leader. */
     public void cache(BooleanSupplier evict) {
         evictCache = evict;
-    }
-
-    /** Registers the length of the obsolete files that are kept for readers, so that a refusal can name them. */
-    public void pinned(LongSupplier bytes) {
-        pinnedBytes = bytes;
     }
 
     /** Whether the cache may grow by {@code bytes} and stay well clear of eviction. */
@@ -550,7 +520,7 @@ public final class DiskSpace {
                 ? room.spareBytes() >= LOW_SPACE_SEGMENTS * sizing.now() * 3 / 2
                 : room.level().compareTo(before) > 0;
         if (shouldReport && reportedLevel.compareAndSet(before, room.level()) && room.level() != before) {
-            events.room(room, room.level() == Level.AMPLE ? null : advice());
+            events.room(room, room.level() == Level.AMPLE ? null : advice.unusualRemedy());
         }
     }
 

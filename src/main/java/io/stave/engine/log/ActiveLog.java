@@ -163,7 +163,7 @@ public final class ActiveLog implements AutoCloseable {
         String doing = "appending to " + directory.path();
         if (e instanceof NoSpaceException) {
             space.refused();
-            String advice = space.advice();
+            String advice = space.advice().unusualRemedy();
             if (advice != null) {
                 return new StoreFullException(doing, " The write was undone." + advice, e);
             }

@@ -8,7 +8,6 @@ import io.stave.engine.segments.Segment;
 import io.stave.engine.storage.Storage;
 import java.io.IOException;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -86,7 +85,7 @@ final class LinkedInputs {
                 copyBytes(unaffordable, compression.compresses()),
                 manualBudget(),
                 " Completed rounds are kept, and no data is lost."
-                        + Objects.requireNonNullElse(space.advice(), " Merge again."));
+                        + space.advice().remedy(" Merge again."));
     }
 
     private long manualBudget() throws IOException {

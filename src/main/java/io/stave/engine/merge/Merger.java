@@ -29,7 +29,6 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
@@ -236,8 +235,7 @@ public final class Merger {
                 store.counters.merges.incrementAndGet();
             }
         } catch (NoSpaceException e) {
-            String advice =
-                    Objects.requireNonNullElse(space.advice(), " Free disk space or delete keys, then merge again.");
+            String advice = space.advice().remedy(" Free disk space or delete keys, then merge again.");
             throw new StoreFullException(
                     rounds.describe(), " Completed rounds are kept, and no data is lost." + advice, e);
         } catch (IOException e) {

@@ -101,7 +101,7 @@ public final class Repair {
         }
     }
 
-    /** A plan, and the bytes that must be freed before its repair is sure to fit on the disk. */
+    /** A plan, and the bytes that must be freed for its repair on a file system with hard links. */
     public record Preview(RepairPlan plan, long missingBytes) {}
 
     /** Like {@link #plan(Path)}, with backups, which are searched in order for what the store has lost. */

@@ -33,7 +33,10 @@ final class RepairSpace {
         }
     }
 
-    /** Returns how many bytes must be freed before the repair is sure to fit, with the reserve. */
+    /**
+     * Returns how many bytes must be freed for the files that the repair writes, after it has taken the reserve.
+     * Without hard links, the copies in quarantine need more.
+     */
     static long missingBytes(StoreDirectory store, RepairPlan plan) throws IOException {
         long needed = maxSegmentAndBlobBytes(store, plan);
         long reserve = length(store, StoreFiles.RESERVE);

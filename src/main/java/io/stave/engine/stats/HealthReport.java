@@ -93,10 +93,9 @@ public final class HealthReport {
             return null;
         }
         if (room.level() != DiskRoom.Level.AMPLE) {
-            String advice = space.advice();
             problems.add("The disk of " + store + " is low on space: " + room.usableBytes()
                     + " bytes are free, and puts may use " + room.spareBytes()
-                    + " bytes." + (advice == null ? " Free up space, or delete keys and merge." : advice));
+                    + " bytes." + space.advice().remedy(" Free up space, or delete keys and merge."));
         }
         return room;
     }

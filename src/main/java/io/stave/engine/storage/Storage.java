@@ -132,7 +132,7 @@ public final class Storage {
             this.space = new DiskSpace(
                     limit, segments, sizing, reserve, this::bytesToListDrops, () -> diskFull.run(), events);
             PinnedFiles pinned = pinnedFiles;
-            space.pinned(() -> pinned.segmentBytes(segment -> true) + pinned.blobBytes());
+            space.advice().pinned(() -> pinned.segmentBytes(segment -> true) + pinned.blobBytes());
             this.zstdLender = space::lendLibraryShare;
             this.manifestEditor = new ManifestEditor(
                     directory,
@@ -141,7 +141,7 @@ public final class Storage {
                     recovered.nextSegmentId(),
                     () -> reserve.shrinkForManifest(segments.list().size() + 1, bytesToListDrops()),
                     new ChangeRetention(options.keepChanges(), clock, manifest.retention(), lastSequence));
-            manifestEditor.explainFullDisk(space::advice);
+            manifestEditor.explainFullDisk(space.advice()::unusualRemedy);
             manifestEditor.beginEpoch(epochId(manifest.generation()), lastSequence);
             BlobFiles blobFiles = new BlobFiles(directory, events, false);
             this.reading = new ReadContext(directory, hash, load.keydir(), segments, epoch, clock, events, blobFiles);

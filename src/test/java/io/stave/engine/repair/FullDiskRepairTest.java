@@ -213,6 +213,20 @@ class FullDiskRepairTest {
     }
 
     @Test
+    void adviceAboutTheQuarantineKeepsTheRemedyOfTheOperation() throws IOException {
+        disk.create(Repair.QUARANTINE).close();
+        try (Stave store = Engine.open(disk, OPTIONS, INLINE)) {
+            disk.capacity(256 << 10);
+            disk.damage("other", new byte[(int) disk.free()]);
+
+            String problems = store.health().problems().toString();
+
+            assertTrue(
+                    problems.contains("move it to another disk. Free up space, or delete keys and merge."), problems);
+        }
+    }
+
+    @Test
     void intactStoreKeepsItsReserve() throws IOException {
         Repair.execute(disk, Repair.plan(disk));
 
