@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests a real volume that the store or another program fills completely: no acknowledged write is lost, reads
@@ -52,6 +53,19 @@ class FullDiskCrashIT {
                 policy,
                 longestValue,
                 String.valueOf(seed),
+                scratch.path().toString());
+        scratch.delete();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"lost", "flipped"})
+    void adviceOfARepairLeadsToAWritableStore(String damage) throws Exception {
+        Scratch scratch = Scratch.create("full-repair");
+        Namespace.run(
+                FullDiskRepair.class,
+                TIMEOUT,
+                List.of("mount", "umount"),
+                damage,
                 scratch.path().toString());
         scratch.delete();
     }

@@ -116,8 +116,10 @@ public final class BackupRestoreCommand extends TargetCommand {
         all.stream()
                 .filter(other -> Backup.server(other).equals(Backup.server(id)) && other.compareTo(id) > 0)
                 .findFirst()
-                .ifPresent(next -> print("The backups from " + next + " on have later writes. If those were bad, run"
-                        + " 'stave backup delete', so that no restore or repair brings them back"));
+                .ifPresent(
+                        next -> print(
+                                "The backups from " + next + " on have later writes. If those were bad, copy"
+                                        + " what you need from them. Then run 'stave backup delete', so that no restore or repair brings them back"));
     }
 
     private void restoreServer(Repository repository, String id, Backup found, Path path, ProgressReporter progress)

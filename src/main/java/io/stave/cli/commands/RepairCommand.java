@@ -2,6 +2,7 @@ package io.stave.cli.commands;
 
 import io.stave.BackupException;
 import io.stave.BackupException.Reason;
+import io.stave.DiskRoom;
 import io.stave.Options;
 import io.stave.Stave;
 import io.stave.backup.repository.BackupGenerations;
@@ -93,6 +94,7 @@ public final class RepairCommand extends ReportingCommand<RepairFindings> {
     private boolean unsaved;
     private boolean refused;
     private long missingBytes;
+    private boolean diskIsFull;
 
     public RepairCommand(Terminal terminal) {
         super(terminal);
@@ -153,6 +155,8 @@ public final class RepairCommand extends ReportingCommand<RepairFindings> {
         if (plan.changesSegments() || !plan.losses().blobs().isEmpty() || !StorePaths.isCheckpoint(store())) {
             try (Stave store = openForMaintenance(Options.defaults(), progress)) {
                 RepairedStore.deleteKeysWithoutBlob(store, plan);
+                DiskRoom disk = store.health().disk();
+                diskIsFull = disk != null && disk.spareBytes() == 0;
             }
         }
         RepairFindings found =
@@ -213,7 +217,7 @@ public final class RepairCommand extends ReportingCommand<RepairFindings> {
     @Override
     protected void show(RepairFindings found, ReportPrinter printer) {
         new RepairPrinter(printer, bytes.form(), unsaved ? Integer.MAX_VALUE : RepairPrinter.MAX_KEYS_SHOWN)
-                .show(found);
+                .show(found, diskIsFull);
         if (report != null) {
             printer.line("The JSON report, with all keys, is in " + Text.safe(report.toString()));
         } else if (!found.done() && found.lostKeys() + found.unconfirmed().size() > 0) {

@@ -51,14 +51,15 @@ final class RepairPrinter {
         printer.line("lost in total", total(found));
     }
 
-    void show(RepairFindings found) {
+    /** {@code diskIsFull} says whether the repaired store has no room for puts. */
+    void show(RepairFindings found, boolean diskIsFull) {
         Style style = printer.style();
         if (found.isEmpty()) {
             printer.line(style.good(style.tick())
                     + " nothing to repair: the MANIFEST and all segments and blobs are intact");
         } else {
             showDamage(found);
-            showOutcome(found);
+            showOutcome(found, diskIsFull);
         }
     }
 
@@ -113,16 +114,21 @@ final class RepairPrinter {
         }
     }
 
-    private void showOutcome(RepairFindings found) {
+    private void showOutcome(RepairFindings found, boolean diskIsFull) {
         Style style = printer.style();
         printer.heading(found.done() ? "repaired" : "a repair would do this; nothing was changed");
         printer.line("lost in total", total(found));
         String quarantine = Text.safe(found.store()) + "/" + Repair.QUARANTINE;
         if (found.keys() != null) {
-            printer.line(style.good(style.tick()) + " the store is writable again, with "
+            printer.line(style.good(style.tick()) + (diskIsFull ? " the store opens" : " the store is writable")
+                    + " again, with "
                     + Units.counted(found.keys(), "key")
                     + (usesQuarantine(found) ? "; the damaged files are in " + quarantine : ""));
-            if (usesQuarantine(found) && Files.exists(Path.of(found.store(), StoreFiles.RESERVE))) {
+            if (diskIsFull) {
+                printer.line("The disk is full: puts fail, and deletes may fail too. "
+                        + (usesQuarantine(found) ? "Move " + quarantine + " to another disk, or free" : "Free")
+                        + " space outside the store.");
+            } else if (usesQuarantine(found) && Files.exists(Path.of(found.store(), StoreFiles.RESERVE))) {
                 printer.line("If the disk is nearly full, move " + quarantine
                         + " to another one: even deletes may need its space.");
             }
@@ -160,6 +166,9 @@ final class RepairPrinter {
             return changed && kept != null && kept.length > 0;
         }
         return !found.segments().isEmpty()
+                || found.restored().stream()
+                        .anyMatch(
+                                taken -> taken.records() == null && Files.exists(Path.of(found.store(), taken.file())))
                 || (manifest != null
                         && (Files.exists(Path.of(found.store()).resolve(ManifestFile.NAME))
                                 || !manifest.leftovers().isEmpty()));

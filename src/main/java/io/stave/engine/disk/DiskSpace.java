@@ -440,21 +440,21 @@ public final class DiskSpace {
                 ? ""
                 : " Its records take " + bytes + " bytes, and indexing and merging them another " + (needed - bytes)
                         + ".";
-        if (urgent && spendable < 0) {
-            parts += missingReserve();
-        }
-        String remedy = advice.remedy(SpaceAdvice.USUAL + (urgent && spendable > 0 ? " A shorter batch may fit." : ""));
+        String usual = SpaceAdvice.USUAL + (urgent && spendable > 0 ? " A shorter batch may fit." : "");
+        String remedy = advice.remedy(usual, urgent && spendable < 0 ? missingReserve() : 0);
         return new StoreFullException(
                 directory.path().toString(), needed, Math.max(0, spendable), " The write was undone." + parts + remedy);
     }
 
-    /** Freeing less may not help, since deletes leave room for the longest copy that has become possible. */
-    private String missingReserve() {
+    /**
+     * Returns the bytes that the reserve lacks, or 0 if that is unknown. Freeing less may not help, since deletes leave
+     * room for the longest copy that has become possible. Thread-safe.
+     */
+    public long missingReserve() {
         try {
-            long missing = shares().reserve() - file.all();
-            return missing <= 0 ? "" : " The reserve for deletes and merges lacks " + missing + " bytes.";
+            return Math.max(0, shares().reserve() - file.all());
         } catch (IOException e) {
-            return "";
+            return 0;
         }
     }
 

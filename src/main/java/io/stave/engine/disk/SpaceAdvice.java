@@ -33,6 +33,14 @@ public final class SpaceAdvice {
                 : aboutReaders() + aboutQuarantine() + Objects.requireNonNullElse(links.advice(), usual);
     }
 
+    /** The same for a store whose reserve may lack bytes. Without them, it may be unable to delete or merge. */
+    public String remedy(String usual, long missingReserve) {
+        return missingReserve == 0
+                ? remedy(usual)
+                : " The reserve for deletes and merges lacks " + missingReserve + " bytes."
+                        + remedy(" Merge. If that frees too little, free the missing bytes outside the store.");
+    }
+
     /** Returns the remedy, or null if it is only the usual one. */
     public @Nullable String unusualRemedy() {
         String remedy = remedy(USUAL);

@@ -1,14 +1,18 @@
 package io.stave.engine.repair;
 
 import io.stave.engine.format.hint.HintFile;
+import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.io.WritableFile;
 import io.stave.engine.segments.Quarantine;
 import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
 /** Handles a full disk during a repair. The files that it replaces stay in quarantine, and so free nothing. */
@@ -16,6 +20,11 @@ final class RepairSpace {
 
     /** For the MANIFEST and the next open. Hints are written only if they fit. */
     private static final long MAX_MARGIN = 4 << 20;
+
+    /** An open deletes a file of this name. */
+    private static final String TRIAL_FILE = SegmentNames.segment(0) + ".tmp";
+
+    private static final int TRIAL_CHUNK = 1 << 20;
 
     private RepairSpace() {}
 
@@ -25,7 +34,7 @@ final class RepairSpace {
      */
     static void borrowReserve(StoreDirectory store, RepairPlan plan) {
         try {
-            if (!plan.isEmpty() && store.exists(StoreFiles.RESERVE) && missingBytes(store, plan) == 0) {
+            if (!plan.isEmpty() && store.exists(StoreFiles.RESERVE) && fitsWithReserve(store, plan)) {
                 store.delete(StoreFiles.RESERVE);
             }
         } catch (IOException e) {
@@ -38,10 +47,42 @@ final class RepairSpace {
      * Without hard links, the copies in quarantine need more.
      */
     static long missingBytes(StoreDirectory store, RepairPlan plan) throws IOException {
-        long needed = maxSegmentAndBlobBytes(store, plan);
+        Need need = need(store, plan);
+        return Math.max(0, need.bytes + need.margin - store.usableBytes());
+    }
+
+    /** What a repair writes in addition to the length of the reserve. */
+    private record Need(long bytes, long margin) {}
+
+    private static Need need(StoreDirectory store, RepairPlan plan) throws IOException {
+        long written = maxSegmentAndBlobBytes(store, plan);
         long reserve = length(store, StoreFiles.RESERVE);
-        long margin = Math.min(MAX_MARGIN, Math.max(needed, reserve) / 4);
-        return Math.max(0, needed + margin - reserve - store.usableBytes());
+        return new Need(written - reserve, Math.min(MAX_MARGIN, Math.max(written, reserve) / 4));
+    }
+
+    private static boolean fitsWithReserve(StoreDirectory store, RepairPlan plan) throws IOException {
+        Need need = need(store, plan);
+        // Half of the margin allows for an operator who has freed a rounded figure.
+        long trial = need.bytes + need.margin / 2;
+        return trial <= store.usableBytes() || (trial <= store.freeBytes() && canWrite(store, trial));
+    }
+
+    /** No file system reports whether this process may use the blocks that are reserved for root, so this tries it. */
+    private static boolean canWrite(StoreDirectory store, long bytes) throws IOException {
+        byte[] incompressible = new byte[TRIAL_CHUNK];
+        new Random(0).nextBytes(incompressible);
+        store.delete(TRIAL_FILE);
+        try (WritableFile file = store.create(TRIAL_FILE)) {
+            for (long at = 0; at < bytes; at += TRIAL_CHUNK) {
+                file.write(ByteBuffer.wrap(incompressible, 0, (int) Math.min(TRIAL_CHUNK, bytes - at)), at);
+            }
+            file.force();
+            return true;
+        } catch (NoSpaceException e) {
+            return false;
+        } finally {
+            store.delete(TRIAL_FILE);
+        }
     }
 
     /**

@@ -93,9 +93,10 @@ public final class HealthReport {
             return null;
         }
         if (room.level() != DiskRoom.Level.AMPLE) {
+            long missing = room.level() == DiskRoom.Level.EXHAUSTED ? space.missingReserve() : 0;
             problems.add("The disk of " + store + " is low on space: " + room.usableBytes()
                     + " bytes are free, and puts may use " + room.spareBytes()
-                    + " bytes." + space.advice().remedy(" Free up space, or delete keys and merge."));
+                    + " bytes." + space.advice().remedy(" Free up space, or delete keys and merge.", missing));
         }
         return room;
     }

@@ -157,8 +157,10 @@ class FullDiskRepairTest {
         }
     }
 
-    @Test
-    void repairFitsOnceTheMissingBytesAreFreed() throws IOException {
+    @ParameterizedTest
+    @ValueSource(longs = {0, 64 << 10})
+    void repairFitsOnceTheMissingBytesAreFreed(long reservedForRoot) throws IOException {
+        disk.reserveForRoot(reservedForRoot);
         for (int segment = 1; segment <= 6; segment++) {
             disk.flip(SegmentNames.segment(segment), 300);
         }
@@ -170,6 +172,24 @@ class FullDiskRepairTest {
         Repair.execute(disk, plan);
 
         assertTrue(Repair.plan(disk).isEmpty());
+        assertTrue(disk.list().stream().noneMatch(name -> name.endsWith(".tmp")));
+    }
+
+    @Test
+    void freeSpaceThatCannotBeWrittenDoesNotCostTheReserve() throws IOException {
+        for (int segment = 1; segment <= 6; segment++) {
+            disk.flip(SegmentNames.segment(segment), 300);
+        }
+        RepairPlan plan = Repair.plan(disk);
+        disk.reserveForRoot(64 << 10);
+        disk.capacity(disk.used() + (64 << 10));
+        List<String> before = disk.list();
+        disk.failAt(2, Fault.ENOSPC);
+
+        RepairSpace.borrowReserve(disk, plan);
+
+        assertEquals(1, disk.failures());
+        assertEquals(before, disk.list());
     }
 
     /** A bulk load leaves segments that take four fifths of the reserve. */
@@ -206,6 +226,8 @@ class FullDiskRepairTest {
             Matcher missing =
                     Pattern.compile("lacks (\\d+) bytes.*'quarantine', move it").matcher(message);
             assertTrue(missing.find(), message);
+            assertTrue(message.endsWith("free the missing bytes outside the store."), message);
+            assertTrue(store.health().problems().toString().contains("lacks " + missing.group(1) + " bytes"));
             disk.truncate("other", disk.content("other").length - Long.parseLong(missing.group(1)));
             store.delete(Keys.key(1));
             assertEquals(11, Keys.contents(store).size());
