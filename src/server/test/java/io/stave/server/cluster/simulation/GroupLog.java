@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /** The committed log of a group, and the state of its replicas' data. */
@@ -59,6 +60,14 @@ final class GroupLog {
     boolean hasElected(long since, long until) {
         return entries.stream()
                 .anyMatch(entry -> entry.data() == null && entry.appended() >= since && entry.appended() <= until);
+    }
+
+    /** Whether an entry waited longer than {@code nanos} for a majority, at least partly within an interval. */
+    boolean hasWaited(long nanos, long since, long until) {
+        return LongStream.rangeClosed(first(), last()).anyMatch(index -> {
+            long appended = entry(index).appended();
+            return committed(index) - appended > nanos && committed(index) >= since && appended <= until;
+        });
     }
 
     /** Compares a digest with that of another replica at the same log position. */

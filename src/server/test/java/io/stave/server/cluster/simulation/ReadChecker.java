@@ -31,6 +31,9 @@ final class ReadChecker {
     /** The tolerated wall-clock error. */
     private static final long WRONG_MILLIS = 1_800;
 
+    /** Log time pauses while a write takes longer. */
+    private static final long PAUSING_MILLIS = 90;
+
     private final Cluster cluster;
     private final Clients clients;
     private final History history;
@@ -169,19 +172,26 @@ final class ReadChecker {
                         / MILLI;
                 boolean isWrong = isExpired ? now < due - WRONG_MILLIS : isQuick && now > due + WRONG_MILLIS;
                 long since = (Math.min(now, due) - SETTLING_MILLIS) * MILLI;
-                // A leader that rejects puts cannot correct an expiry for the pauses of log time.
-                boolean isUncorrected = !isExpired
-                        && cluster.lackedSpace(
-                                group.log.entry(index).leader(), (now - SETTLING_MILLIS) * MILLI, now * MILLI);
                 require(
                         !isWrong
-                                || isUncorrected
+                                || (!isExpired && mayBeUncorrected(group.log, index))
                                 || !cluster.areClocksRight(since, now * MILLI)
                                 || group.log.hasElected(since, (now + 1) * MILLI),
                         "a key " + (isExpired ? "has" : "has not") + " expired at " + now + " ms but was due at " + due,
                         request);
             }
         }
+    }
+
+    /**
+     * Whether log time may have paused without a correction of the expiries. A write that waits for a majority pauses
+     * it until it is acknowledged, and a leader that rejects puts cannot correct them.
+     */
+    private boolean mayBeUncorrected(GroupLog log, long index) {
+        long now = log.entry(index).appended();
+        long since = now - SETTLING_MILLIS * MILLI;
+        return log.hasWaited(PAUSING_MILLIS * MILLI, since, now)
+                || cluster.lackedSpace(log.entry(index).leader(), since, now);
     }
 
     /** A listing must contain every key that existed throughout it, and none that never existed during it. */
