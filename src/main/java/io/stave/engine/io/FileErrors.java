@@ -44,7 +44,7 @@ public final class FileErrors {
         if (failure instanceof NoSpaceException
                 || failure instanceof FileInUseException
                 || failure instanceof ClosedByInterruptException
-                || String.valueOf(failure.getMessage()).startsWith(file + ": ")) {
+                || (String.valueOf(failure.getMessage()).startsWith(file + ": ") && !hasNoSpaceReason(failure))) {
             return failure;
         }
         String reason = reason(failure);
@@ -60,6 +60,10 @@ public final class FileErrors {
             return named;
         }
         return new IOException(file + ": " + reasonOf(failure), failure);
+    }
+
+    private static boolean hasNoSpaceReason(IOException failure) {
+        return failure instanceof FileSystemException known && NoSpaceException.isNoSpace(known.getReason());
     }
 
     private static FileSystemException ofSameType(FileSystemException failure, String file) {

@@ -58,4 +58,11 @@ class FileErrorsTest {
         IOException old = FileErrors.named(file, new FileNotFoundException("/proc/self/fd/7/LOCK (Is a directory)"));
         assertEquals("data/LOCK: Is a directory", old.getMessage());
     }
+
+    @Test
+    void fullDiskIsRecognizedInAnErrorThatAlreadyNamesTheFile() {
+        Path file = Path.of("data/quarantine");
+        IOException failure = new FileSystemException(file.toString(), null, NoSpaceException.NO_SPACE);
+        assertInstanceOf(NoSpaceException.class, FileErrors.named(file, failure));
+    }
 }
