@@ -24,7 +24,7 @@ final class HandOffClock {
 
     // Guarded by this.
 
-    /** The largest observed offset of log time from the monotonic clock. */
+    /** The largest offset from the monotonic clock that the log time or a hand-off's timestamp has had. */
     private long ahead = Long.MIN_VALUE;
 
     private long last;
@@ -43,7 +43,7 @@ final class HandOffClock {
 
     synchronized long now() {
         long time = log.getAsLong();
-        long now = time - TimeUnit.NANOSECONDS.toMillis(nanos.getAsLong());
+        long now = offsetOf(time);
         if (ahead > now + STALL_THRESHOLD_MILLIS) {
             unsureUntil(last);
             ahead = now;
@@ -53,12 +53,18 @@ final class HandOffClock {
         return last;
     }
 
+    private long offsetOf(long time) {
+        return time - TimeUnit.NANOSECONDS.toMillis(nanos.getAsLong());
+    }
+
     /**
      * Records the timestamp of a hand-off accepted here or copied from a peer. It may be in the future if another one
-     * for the same key came just before.
+     * for the same key came just before, or if the peer's clock is ahead. Later timestamps inherit that error.
      */
     synchronized void onAccepted(long time) {
         last = Math.max(last, time);
+        ahead = Math.max(ahead, offsetOf(time));
+        long unused = now(); // Checks it against the log time before the hand-off can be delivered.
         if (isUnsure(time - 1)) {
             unsureUntil(time);
         }

@@ -74,6 +74,26 @@ class HandOffClockTest {
         assertTrue(isUncertain(timestamp + 2));
     }
 
+    /** The peer kept counting while there was no leader, whereas this node has restarted. */
+    @Test
+    void copyFromAPeerWhoseClockIsAheadMakesItsTimestampAndTheInheritedOnesUncertain() {
+        long copied = log + 12_000;
+        times.onAccepted(copied);
+        assertTrue(isUncertain(copied));
+        advance(100);
+        long inherited = times.now() + 1;
+        times.onAccepted(inherited);
+        advance(20_000);
+        assertTrue(isUncertain(inherited));
+        assertFalse(isUncertain(times.now()));
+    }
+
+    @Test
+    void copyFromAPeerWhoseClockAgreesStaysCertain() {
+        times.onAccepted(log + 200);
+        assertFalse(isUncertain(log + 200));
+    }
+
     /** Leaders pause briefly for slow writes, and each pause is too short to detect on its own. */
     @Test
     void gradualLogTimeDriftMakesAHintedHandOffTimestampUncertain() {
