@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /** The committed log of a group, and the state of its replicas' data. */
@@ -62,12 +61,16 @@ final class GroupLog {
                 .anyMatch(entry -> entry.data() == null && entry.appended() >= since && entry.appended() <= until);
     }
 
-    /** Whether an entry waited longer than {@code nanos} for a majority, at least partly within an interval. */
-    boolean hasWaited(long nanos, long since, long until) {
-        return LongStream.rangeClosed(first(), last()).anyMatch(index -> {
-            long appended = entry(index).appended();
-            return committed(index) - appended > nanos && committed(index) >= since && appended <= until;
-        });
+    /** For how many nanoseconds of an interval an entry was waiting for a majority. */
+    long waited(long since, long until) {
+        long total = 0;
+        long counted = since;
+        for (long index = first(); index <= last(); index++) {
+            long end = Math.min(until, committed(index));
+            total += Math.max(0, end - Math.max(counted, entry(index).appended()));
+            counted = Math.max(counted, end);
+        }
+        return total;
     }
 
     /** Compares a digest with that of another replica at the same log position. */

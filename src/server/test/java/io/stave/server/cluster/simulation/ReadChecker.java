@@ -2,6 +2,7 @@ package io.stave.server.cluster.simulation;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.server.cluster.simulation.Clients.Listed;
 import io.stave.server.cluster.simulation.History.Applied;
 import io.stave.server.cluster.simulation.History.Group;
@@ -30,9 +31,6 @@ final class ReadChecker {
 
     /** The tolerated wall-clock error. */
     private static final long WRONG_MILLIS = 1_800;
-
-    /** Log time pauses while a write takes longer. */
-    private static final long PAUSING_MILLIS = 90;
 
     private final Cluster cluster;
     private final Clients clients;
@@ -170,11 +168,13 @@ final class ReadChecker {
                                 ? group.log.committed(index)
                                 : group.log.entry(index).appended())
                         / MILLI;
-                boolean isWrong = isExpired ? now < due - WRONG_MILLIS : isQuick && now > due + WRONG_MILLIS;
-                long since = (Math.min(now, due) - SETTLING_MILLIS) * MILLI;
+                long since = uncorrectedSince(group.log.entry(index).leader(), Math.min(now, due) * MILLI);
+                // Log time pauses while a write waits for a majority.
+                boolean isWrong = isExpired
+                        ? now < due - WRONG_MILLIS
+                        : isQuick && now > due + WRONG_MILLIS + group.log.waited(since, now * MILLI) / MILLI;
                 require(
                         !isWrong
-                                || (!isExpired && mayBeUncorrected(group.log, index))
                                 || !cluster.areClocksRight(since, now * MILLI)
                                 || group.log.hasElected(since, (now + 1) * MILLI),
                         "a key " + (isExpired ? "has" : "has not") + " expired at " + now + " ms but was due at " + due,
@@ -183,15 +183,10 @@ final class ReadChecker {
         }
     }
 
-    /**
-     * Whether log time may have paused without a correction of the expiries. A write that waits for a majority pauses
-     * it until it is acknowledged, and a leader that rejects puts cannot correct them.
-     */
-    private boolean mayBeUncorrected(GroupLog log, long index) {
-        long now = log.entry(index).appended();
-        long since = now - SETTLING_MILLIS * MILLI;
-        return log.hasWaited(PAUSING_MILLIS * MILLI, since, now)
-                || cluster.lackedSpace(log.entry(index).leader(), since, now);
+    /** The start of the faults that a leader may not have corrected yet. It cannot correct while it rejects puts. */
+    private long uncorrectedSince(PeerId leader, long time) {
+        long since = time - SETTLING_MILLIS * MILLI;
+        return cluster.lackedSpace(leader, since, time) && since > 0 ? uncorrectedSince(leader, since) : since;
     }
 
     /** A listing must contain every key that existed throughout it, and none that never existed during it. */
