@@ -57,6 +57,12 @@ class FullDiskRepairTest {
         assertTrue(disk.has(StoreFiles.RESERVE));
     }
 
+    private void damageMoreThanTheReserveHolds() {
+        for (int segment = 1; segment <= 6; segment++) {
+            disk.flip(SegmentNames.segment(segment), 300);
+        }
+    }
+
     @Test
     void repairWritesIntoTheReserve() throws IOException {
         disk.flip(SegmentNames.segment(1), 300);
@@ -75,9 +81,7 @@ class FullDiskRepairTest {
 
     @Test
     void repairThatCannotFitLeavesTheReserve() throws IOException {
-        for (int segment = 1; segment <= 6; segment++) {
-            disk.flip(SegmentNames.segment(segment), 300);
-        }
+        damageMoreThanTheReserveHolds();
         RepairPlan plan = Repair.plan(disk);
 
         assertThrows(NoSpaceException.class, () -> Repair.execute(disk, plan));
@@ -87,9 +91,7 @@ class FullDiskRepairTest {
 
     @Test
     void repairThatRunsOutOfSpaceGivesItBack() throws IOException {
-        for (int segment = 1; segment <= 6; segment++) {
-            disk.flip(SegmentNames.segment(segment), 300);
-        }
+        damageMoreThanTheReserveHolds();
         String unlisted = SegmentNames.segment(1000);
         disk.subdirectory(Repair.QUARANTINE).damage(unlisted, new byte[1]);
         disk.delete(StoreFiles.RESERVE);
@@ -161,9 +163,7 @@ class FullDiskRepairTest {
     @ValueSource(longs = {0, 64 << 10})
     void repairFitsOnceTheMissingBytesAreFreed(long reservedForRoot) throws IOException {
         disk.reserveForRoot(reservedForRoot);
-        for (int segment = 1; segment <= 6; segment++) {
-            disk.flip(SegmentNames.segment(segment), 300);
-        }
+        damageMoreThanTheReserveHolds();
         RepairPlan plan = Repair.plan(disk);
         long missing = RepairSpace.missingBytes(disk, plan);
         assertTrue(missing > 0);
@@ -177,9 +177,7 @@ class FullDiskRepairTest {
 
     @Test
     void freeSpaceThatCannotBeWrittenDoesNotCostTheReserve() throws IOException {
-        for (int segment = 1; segment <= 6; segment++) {
-            disk.flip(SegmentNames.segment(segment), 300);
-        }
+        damageMoreThanTheReserveHolds();
         RepairPlan plan = Repair.plan(disk);
         disk.reserveForRoot(64 << 10);
         disk.capacity(disk.used() + (64 << 10));
