@@ -70,33 +70,27 @@ final class Appender {
         TransactionCodec.stamp(
                 entry, stamp.entryTime(), context.node().handOffs().entryFlags() | counting);
 
-        CompletableFuture<Attempt<Outcome>> applied = propose(entry, transaction);
+        Proposal proposal = new Proposal(context.node().throttle());
+        if (context.node().keys().hasListener()) {
+            proposal.whenApplied(outcome -> context.node().keys().applied(transaction, outcome));
+        }
+        if (hasExpiry && context.node().featureVersions().has(FeatureVersions.LIFETIMES)) {
+            // Not after the confirmation, when this record could replace that of a later write of the key.
+            proposal.whenApplied(outcome -> expiries.track(replica, transaction, outcome, times));
+        }
+        CompletableFuture<Attempt<Outcome>> applied = propose(entry, proposal);
         if (hasExpiry) {
             applied = applied.thenCompose(result -> confirm(transaction, result, stamp));
         }
         return applied.whenComplete((result, failure) -> context.clock().end(stamp))
-                .thenApply(result -> result.map(outcome -> {
-                    if (hasExpiry && context.node().featureVersions().has(FeatureVersions.LIFETIMES)) {
-                        expiries.track(replica, transaction, outcome, times);
-                    }
-                    return replica.state().timeOfDay(outcome, transaction);
-                }));
+                .thenApply(result -> result.map(outcome -> replica.state().timeOfDay(outcome, transaction)));
     }
 
     /**
      * JRaft sends the entry to the followers through {@link RaftRpc}, and every member syncs it in
      * {@link RaftLog#appendEntries}. Once a majority has, {@link ReplicaStateMachine#onApply} completes the proposal.
      */
-    private CompletableFuture<Attempt<Outcome>> propose(byte[] entry, ServiceTransaction transaction) {
-        Proposal proposal = new Proposal(context.node().throttle());
-        if (context.node().keys().hasListener()) {
-            // Registered first, so that the apply thread publishes all key events, in log order.
-            var unused = proposal.result().thenAccept(result -> {
-                if (result instanceof Attempt.Done<Outcome> done) {
-                    context.node().keys().applied(transaction, done.value());
-                }
-            });
-        }
+    private CompletableFuture<Attempt<Outcome>> propose(byte[] entry, Proposal proposal) {
         try {
             raft.apply(new Task(ByteBuffer.wrap(entry), proposal));
         } catch (IllegalStateException e) {

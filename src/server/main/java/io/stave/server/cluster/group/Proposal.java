@@ -9,6 +9,7 @@ import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.ServiceTransaction.Outcome;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /**
  * A write that this node has proposed to Raft as the leader. Holds the future for its result until the entry is applied
@@ -27,6 +28,15 @@ public final class Proposal implements Closure {
 
     public CompletableFuture<Attempt<Outcome>> result() {
         return result;
+    }
+
+    /** Runs an action if the write is applied. If registered before the write is proposed, actions run in log order. */
+    void whenApplied(Consumer<Outcome> action) {
+        var unused = result.thenAccept(attempt -> {
+            if (attempt instanceof Attempt.Done<Outcome> done) {
+                action.accept(done.value());
+            }
+        });
     }
 
     /** Called by {@link ReplicaStateMachine} once the entry is committed and applied. */

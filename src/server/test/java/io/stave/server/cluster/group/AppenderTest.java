@@ -1,8 +1,10 @@
 package io.stave.server.cluster.group;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.alipay.sofa.jraft.entity.Task;
 import io.stave.server.replica.codec.TransactionCodec;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.Command;
@@ -37,6 +39,27 @@ class AppenderTest extends TestLeader {
         leads = false;
         assertTrue(appendAndApplyAfter(0).join().get().applied());
         assertTrue(appendAndApplyAfter(9).join().failedWith(Reason.OUTCOME_UNKNOWN));
+    }
+
+    /** If the record waited too, it could replace that of a later write, whose expiry would never be corrected. */
+    @Test
+    void absoluteExpiryIsRecordedWhileItsWriteStillAwaitsConfirmation() {
+        ServiceTransaction put = ServiceTransaction.of(
+                new Put(KEY, new byte[1], null, TimeUnit.DAYS.toMillis(30_000), Condition.NONE, false));
+        confirms = false;
+        CompletableFuture<Attempt<Outcome>> response = appender.append(TransactionCodec.encode(put), put);
+        nanos += TimeUnit.SECONDS.toNanos(1);
+
+        Task task = log.remove();
+        ((Proposal) task.getDone()).applied(replica.apply(1, task.getData()));
+
+        assertFalse(response.isDone());
+        assertEquals(
+                KEY.due(),
+                TransactionCodec.read(log.remove().getData().array())
+                        .commands()
+                        .get(0)
+                        .key());
     }
 
     /** Its sender has accepted the write as a hand-off, or told its client that it was not executed. */

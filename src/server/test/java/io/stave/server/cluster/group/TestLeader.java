@@ -29,6 +29,10 @@ abstract class TestLeader {
 
     long nanos;
     boolean leads = true;
+
+    /** Whether the followers answer the heartbeats that confirm leadership. */
+    boolean confirms = true;
+
     Replica replica;
     GroupContext context;
     Appender appender;
@@ -43,7 +47,9 @@ abstract class TestLeader {
                     yield null;
                 }
                 case "readIndex" -> {
-                    ((ReadIndexClosure) arguments[1]).run(Status.OK(), 1, null);
+                    if (confirms) {
+                        ((ReadIndexClosure) arguments[1]).run(Status.OK(), 1, null);
+                    }
                     yield null;
                 }
                 case "isLeader" -> leads;
