@@ -407,6 +407,7 @@ final class Clients {
                 request.appliedAfter = process.applied(key);
                 request.lag = process.lag();
                 request.nodeJustStarted = world.now() - process.started < SETTLING;
+                request.nodeStarted = process.started;
                 request.outcome = outcome;
                 request.failure = failure == null ? null : refusal(failure);
                 if (outcome != null) {

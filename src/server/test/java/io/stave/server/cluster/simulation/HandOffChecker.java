@@ -88,6 +88,9 @@ final class HandOffChecker {
     private void check(Applied entry, HandOff handOff, Request request) {
         List<Write> before = writes.getOrDefault(handOff.key(), List.of());
         if (!entry.isDone()) {
+            if (!handOff.sure() && handOff.since() == 0) {
+                return; // Its age counts from the last write that its node had seen, and there is none.
+            }
             // A node cannot know which writes it missed for a key that has moved.
             long known = entry.group() == history.groups.get(0) ? request.appliedBefore : 0;
             if (before.stream()

@@ -9,6 +9,7 @@ import io.stave.server.cluster.simulation.History.Group;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Delete;
 import io.stave.server.service.Command.Put;
+import io.stave.server.service.HandOff;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
@@ -113,7 +114,8 @@ final class ReadChecker {
                     || !taken.place.equals(read.place)
                     || !taken.key().equals(read.key())
                     || taken.ended >= read.begun
-                    || cluster.hasLostDisk(read.place, taken.begun)) {
+                    || cluster.hasLostDisk(read.place, taken.begun)
+                    || wasReplacedBefore(taken, read.nodeStarted)) {
                 continue;
             }
             // A node keeps one hand-off per key. Of two concurrent ones, either may win.
@@ -133,6 +135,18 @@ final class ReadChecker {
                     : found.version() > taken.appliedBefore || !isBefore(found, taken);
             require(isNewer, "a node did not return its own hand-off, " + taken, read);
         }
+    }
+
+    /** Whether a later write on its node went through the log. Only the node's memory then has the hand-off. */
+    private boolean wasReplacedBefore(Request taken, long restart) {
+        return clients.requests.stream()
+                .anyMatch(other -> other.outcome != null
+                        && !other.isHandedOff()
+                        && HandOff.isEligible(other.transaction)
+                        && other.place.equals(taken.place)
+                        && other.key().equals(taken.key())
+                        && other.begun >= taken.begun
+                        && other.ended <= restart);
     }
 
     private boolean hasArrived(Request taken, long by) {

@@ -45,6 +45,9 @@ final class Request {
     /** Whether the node had just started and may not have known its lag yet. */
     boolean nodeJustStarted;
 
+    /** When the process that responded had started. */
+    long nodeStarted;
+
     /** {@link #NEVER} if there was no response. */
     long ended = NEVER;
 
