@@ -59,16 +59,21 @@ class OtherStoresCrashIT extends KitFixture {
         assertFinds("lost a", failure(test.only("replay"), OtherStoresCrashIT::allDoneExist));
     }
 
-    /** The segments of both stores have the same names. */
+    /**
+     * The segments of both stores have the same names. A store fsyncs on its own after half a second without writes, so
+     * the cut follows the second put: on a loaded machine, the first can take that long to load classes and rules.
+     */
     @Test
     void fsyncOfAnotherStoreMakesNothingDurable() {
         CrashTest test = unsynced((store, done) -> {
-            otherStore().close(); // first, because a store fsyncs on its own after half a second without writes
-            store.put(key("a"), key("a"));
-            done.accept("a");
+            otherStore().close();
+            for (String id : List.of("a", "b")) {
+                store.put(key(id), key(id));
+                done.accept(id);
+            }
         });
 
-        assertFinds("lost a", failure(test.only("power cut at done 1"), OtherStoresCrashIT::allDoneExist));
+        assertFinds("lost [ab]", failure(test.only("power cut at done 2"), OtherStoresCrashIT::allDoneExist));
     }
 
     @Test
