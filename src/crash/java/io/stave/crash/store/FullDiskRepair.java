@@ -94,7 +94,10 @@ public final class FullDiskRepair {
 
         String plan = run(3, "repair", "--dry-run", "--from", backups, store);
         assertTrue(plan.contains("the damaged files would be copied to"), plan);
-        free((long) (Double.parseDouble(figure("Free ([\\d.]+) MiB", plan)) * (1 << 20)));
+        double shown = Double.parseDouble(figure("Free ([\\d.]+) MiB", plan)) * (1 << 20);
+        String json = run(3, "repair", "--dry-run", "--json", "--from", backups, store);
+        assertEquals(shown, Long.parseLong(figure("\"missingBytes\":(\\d+)", json)), 0.1 * (1 << 20));
+        free((long) shown);
         String report = run(0, "repair", "--from", backups, store);
 
         assertTrue(report.contains("quarantine to another disk, or free space outside the store."), report);

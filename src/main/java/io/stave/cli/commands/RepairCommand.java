@@ -149,7 +149,12 @@ public final class RepairCommand extends ReportingCommand<RepairFindings> {
         refused = refuses(plan);
         if (plan.isEmpty() || dryRun || refused) {
             return RepairFindings.of(
-                    store(), plan, null, bytes.form(), plan.isEmpty() ? ExitCode.OK : ExitCode.CORRUPTION);
+                    store(),
+                    plan,
+                    null,
+                    bytes.form(),
+                    missingBytes,
+                    plan.isEmpty() ? ExitCode.OK : ExitCode.CORRUPTION);
         }
         // A checkpoint whose data is intact must stay one.
         if (plan.changesSegments() || !plan.losses().blobs().isEmpty() || !StorePaths.isCheckpoint(store())) {

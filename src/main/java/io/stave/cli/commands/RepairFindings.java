@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param lostKeys the number of keys whose newest value is known to be lost
  * @param mayHaveHeldDrops the segments whose lost bytes may have held a drop, so that its keys may be back
  * @param restored what is taken from backups
+ * @param missingBytes the disk space to free before the repair; 0 except in a dry run
  */
 public record RepairFindings(
         String store,
@@ -40,6 +41,7 @@ public record RepairFindings(
         long lostKeys,
         List<String> mayHaveHeldDrops,
         List<Restored> restored,
+        long missingBytes,
         int exitCode)
         implements ReportingCommand.HasExitCode {
 
@@ -53,6 +55,11 @@ public record RepairFindings(
 
     /** {@code keys} is null if nothing was changed. */
     public static RepairFindings of(Path store, RepairPlan plan, @Nullable Long keys, ByteEncoding form, int exitCode) {
+        return of(store, plan, keys, form, 0, exitCode);
+    }
+
+    static RepairFindings of(
+            Path store, RepairPlan plan, @Nullable Long keys, ByteEncoding form, long missingBytes, int exitCode) {
         List<Restored> restored = new ArrayList<>();
         plan.copies().forEach(copy -> restored.add(new Restored(copy.generation(), copy.file(), null)));
         List<Segment> segments = new ArrayList<>();
@@ -79,6 +86,7 @@ public record RepairFindings(
                 plan.losses().keys(),
                 plan.mayHaveHeldDrops(),
                 restored,
+                missingBytes,
                 exitCode);
     }
 
