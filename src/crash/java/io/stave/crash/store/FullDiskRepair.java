@@ -96,7 +96,7 @@ public final class FullDiskRepair {
         assertTrue(plan.contains("the damaged files would be copied to"), plan);
         double shown = Double.parseDouble(figure("Free ([\\d.]+) MiB", plan)) * (1 << 20);
         String json = run(3, "repair", "--dry-run", "--json", "--from", backups, store);
-        assertEquals(shown, Long.parseLong(figure("\"missingBytes\":(\\d+)", json)), 0.1 * (1 << 20));
+        assertEquals(shown, Long.parseLong(figure("\"missingBytes\" : (\\d+)", json)), 0.1 * (1 << 20));
         free((long) shown);
         String report = run(0, "repair", "--from", backups, store);
 
