@@ -76,9 +76,6 @@ final class Clients {
 
     private static final int MAX_ATTEMPTS = 4;
 
-    /** The time a node needs to learn its peers and the current time. */
-    private static final long SETTLING = TimeUnit.SECONDS.toNanos(10);
-
     private final Cluster cluster;
     private final World world;
     final List<Request> requests = new ArrayList<>();
@@ -406,7 +403,6 @@ final class Clients {
                 request.ended = world.now();
                 request.appliedAfter = process.applied(key);
                 request.lag = process.lag();
-                request.nodeJustStarted = world.now() - process.started < SETTLING;
                 request.nodeStarted = process.started;
                 request.outcome = outcome;
                 request.failure = failure == null ? null : refusal(failure);

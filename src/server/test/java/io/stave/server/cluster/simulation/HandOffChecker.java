@@ -31,6 +31,9 @@ final class HandOffChecker {
     /** How long a client may wait for a peer to store a copy of its hand-off. */
     private static final long COPYING = TimeUnit.MILLISECONDS.toNanos(1_000);
 
+    /** The {@link HandOff.Refusal#LATE} rejection, as results store it. */
+    private static final long LATE = 2;
+
     /** Stands for the node of a hand-off whose time of acceptance is unknown. */
     private static final PeerId UNKNOWN_NODE = new PeerId();
 
@@ -88,7 +91,8 @@ final class HandOffChecker {
     private void check(Applied entry, HandOff handOff, Request request) {
         List<Write> before = writes.getOrDefault(handOff.key(), List.of());
         if (!entry.isDone()) {
-            if (!handOff.sure() && handOff.since() == 0) {
+            long reason = entry.attempt().get().result().number();
+            if (reason == LATE && !handOff.sure() && handOff.since() == 0) {
                 return; // Its age counts from the last write that its node had seen, and there is none.
             }
             // A node cannot know which writes it missed for a key that has moved.
@@ -96,7 +100,7 @@ final class HandOffChecker {
             if (before.stream()
                     .noneMatch(write -> write.entry.index() > known || write.entry.group() != entry.group())) {
                 throw new Violation("a hand-off was rejected although no newer write exists; result "
-                        + entry.attempt().get().result().number() + " at entry " + entry.index() + ": " + request + " "
+                        + reason + " at entry " + entry.index() + ": " + request + " "
                         + handOff + " " + known);
             }
             return;

@@ -30,6 +30,9 @@ final class ReadChecker {
     /** How long expiry times take to be corrected once most clocks are right again, given a leader. */
     private static final long SETTLING_MILLIS = 8_000;
 
+    /** The time a node needs to learn its peers and the current time, and so its lag. */
+    private static final long STARTUP_MILLIS = 10_000;
+
     /** The tolerated wall-clock error. */
     private static final long WRONG_MILLIS = 1_800;
 
@@ -81,7 +84,7 @@ final class ReadChecker {
         // A node that has not reached a leader since it started uses its own clock.
         boolean isKnown = cluster.areClocksRight(request.ended - SETTLING_MILLIS * MILLI, request.ended)
                 && !cluster.wereClocksSet(request.place)
-                && !request.nodeJustStarted;
+                && request.ended - request.nodeStarted >= STARTUP_MILLIS * MILLI;
         if (request.appliedBefore == 0 || request.appliedAfter == 0 || !isKnown) {
             return; // another node may have served the read
         }
@@ -137,7 +140,10 @@ final class ReadChecker {
         }
     }
 
-    /** Whether a later write on its node went through the log. Only the node's memory then has the hand-off. */
+    /**
+     * Whether a later or concurrent write on its node went through the log. Only the node's memory then has the
+     * hand-off.
+     */
     private boolean wasReplacedBefore(Request taken, long restart) {
         return clients.requests.stream()
                 .anyMatch(other -> other.outcome != null

@@ -42,9 +42,6 @@ final class Request {
     /** The lag in milliseconds that the node reported at the end of the request. */
     long lag;
 
-    /** Whether the node had just started and may not have known its lag yet. */
-    boolean nodeJustStarted;
-
     /** When the process that responded had started. */
     long nodeStarted;
 
