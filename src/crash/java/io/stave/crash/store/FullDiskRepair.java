@@ -92,6 +92,8 @@ public final class FullDiskRepair {
         }
         Volume.crowd(others);
 
+        String refusal = run(1, "repair", "--from", backups, store);
+        assertTrue(refusal.contains("--dry-run says how much is missing") && refusal.contains("'df -i'"), refusal);
         String plan = run(3, "repair", "--dry-run", "--from", backups, store);
         assertTrue(plan.contains("the damaged files would be copied to"), plan);
         double shown = Double.parseDouble(figure("Free ([\\d.]+) MiB", plan)) * (1 << 20);

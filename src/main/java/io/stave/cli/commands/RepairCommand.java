@@ -93,7 +93,6 @@ public final class RepairCommand extends ReportingCommand<RepairFindings> {
     private @Nullable RepairPlan approved;
     private boolean unsaved;
     private boolean refused;
-    private long missingBytes;
     private boolean diskIsFull;
 
     public RepairCommand(Terminal terminal) {
@@ -145,7 +144,9 @@ public final class RepairCommand extends ReportingCommand<RepairFindings> {
 
     private RepairFindings planAndExecute(Iterable<Generation> backups, ProgressReporter progress) throws IOException {
         progress.begin("reading every segment and blob");
-        RepairPlan plan = dryRun ? preview(backups) : Repair.run(store(), backups, found -> approve(found, progress));
+        Repair.Preview preview = dryRun ? Repair.preview(store(), backups) : null;
+        RepairPlan plan =
+                preview != null ? preview.plan() : Repair.run(store(), backups, found -> approve(found, progress));
         refused = refuses(plan);
         if (plan.isEmpty() || dryRun || refused) {
             return RepairFindings.of(
@@ -153,7 +154,7 @@ public final class RepairCommand extends ReportingCommand<RepairFindings> {
                     plan,
                     null,
                     bytes.form(),
-                    missingBytes,
+                    preview == null ? 0 : preview.missingBytes(),
                     plan.isEmpty() ? ExitCode.OK : ExitCode.CORRUPTION);
         }
         // A checkpoint whose data is intact must stay one.
@@ -170,12 +171,6 @@ public final class RepairCommand extends ReportingCommand<RepairFindings> {
             save(found);
         }
         return found;
-    }
-
-    private RepairPlan preview(Iterable<Generation> backups) throws IOException {
-        Repair.Preview preview = Repair.preview(store(), backups);
-        missingBytes = preview.missingBytes();
-        return preview.plan();
     }
 
     /** Only the MANIFEST proves that no segment is missing. */
@@ -233,8 +228,8 @@ public final class RepairCommand extends ReportingCommand<RepairFindings> {
                     "If this store was restored from an earlier backup, and has no backup of its own yet, this repair"
                             + " brings back the writes that the restore has undone. Restore that backup again instead.");
         }
-        if (missingBytes > 0) {
-            printer.line("The disk may be too full for this repair. Free " + Units.bytes(missingBytes)
+        if (found.missingBytes() > 0) {
+            printer.line("The disk may be too full for this repair. Free " + Units.bytes(found.missingBytes())
                     + " outside the store, or copy the store to a larger disk.");
         }
         if (refused) {
