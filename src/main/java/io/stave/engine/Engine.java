@@ -182,7 +182,8 @@ public final class Engine extends AbstractStoreReader
         if (cause instanceof NoSpaceException) {
             return new StoreFullException(
                     "opening the store " + directory.path(),
-                    " Free some disk space outside the store, and open it again. A read-only open needs none.",
+                    " Free some disk space outside the store, and open it again. A read-only open needs none."
+                            + " If the disk has space, check its free inodes ('df -i') and your quota.",
                     cause);
         }
         return new StoreIOException(

@@ -1,6 +1,7 @@
 package io.stave.engine.common;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.lock.Mutex;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -32,7 +33,7 @@ public final class RecoverableErrors {
                 "writes succeed again"),
         SEALS(
                 "complete segments cannot be sealed",
-                "Sealing is retried every minute; check whether the disk is full",
+                "No write is lost, and sealing is retried every minute; check the disk's free space and inodes",
                 "complete segments are sealed again"),
         MERGES(
                 "merging in the background failed",
@@ -106,7 +107,7 @@ public final class RecoverableErrors {
     public void failed(Work work, String subject, @Nullable Throwable cause) {
         mutex.lock();
         try {
-            String reason = cause == null ? subject : subject.isEmpty() ? cause.toString() : subject + ". " + cause;
+            String reason = cause == null ? subject : (subject.isEmpty() ? "" : subject + ". ") + describe(work, cause);
             String message = work.begins + ": " + reason + (reason.endsWith(".") ? " " : ". ") + work.advice + ".";
             long now = clock.nanos();
             Failing before = failing.get(work);
@@ -128,6 +129,12 @@ public final class RecoverableErrors {
         } finally {
             mutex.unlock();
         }
+    }
+
+    private static String describe(Work work, Throwable cause) {
+        // The message of a full disk says that "the write was undone", but a seal that fails keeps every write.
+        Throwable shown = work == Work.SEALS && cause.getCause() instanceof NoSpaceException full ? full : cause;
+        return shown instanceof NoSpaceException ? String.valueOf(shown.getMessage()) : shown.toString();
     }
 
     public void succeeded(Work work) {

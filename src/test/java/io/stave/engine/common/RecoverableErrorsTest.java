@@ -4,7 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.StoreFullException;
 import io.stave.engine.common.RecoverableErrors.Work;
+import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.support.TestNanoClock;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -59,6 +61,16 @@ class RecoverableErrorsTest {
         LOG.setUseParentHandlers(true);
         LOG.removeHandler(handler);
         LOG.setLevel(before);
+    }
+
+    @Test
+    void sealOnAFullDiskDoesNotClaimThatAWriteWasUndone() {
+        errors.failed(Work.SEALS, new StoreFullException("installing", new NoSpaceException("MANIFEST.tmp", null)));
+
+        assertEquals(
+                List.of("complete segments cannot be sealed: MANIFEST.tmp: No space left on device. No write is lost,"
+                        + " and sealing is retried every minute; check the disk's free space and inodes."),
+                errors.messages());
     }
 
     @Test

@@ -210,6 +210,18 @@ class FullDiskRepairTest {
         assertEquals(0, RepairSpace.missingBytes(disk, Repair.plan(disk)));
     }
 
+    /** The operating system reports a lack of inodes as it reports a lack of bytes. */
+    @Test
+    void refusedOpenPointsToInodes() throws IOException {
+        disk.delete(StoreFiles.RESERVE);
+        disk.capacity(0);
+
+        String message = assertThrows(StoreFullException.class, () -> Engine.open(disk, OPTIONS, INLINE))
+                .getMessage();
+
+        assertTrue(message.startsWith("opening the store") && message.contains("'df -i'"), message);
+    }
+
     @Test
     void refusedDeleteNamesTheQuarantineAndTheMissingSpace() throws IOException {
         disk.create(Repair.QUARANTINE).close(); // simulated subdirectories have no entry
