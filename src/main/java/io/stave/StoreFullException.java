@@ -54,7 +54,7 @@ public final class StoreFullException extends StaveException {
      * @param cause the operating system's error
      */
     public StoreFullException(String doing, IOException cause) {
-        this(doing, ADVICE, cause);
+        this(doing, ADVICE + " If the disk has space, check its free inodes ('df -i') and your quota.", cause);
     }
 
     /**

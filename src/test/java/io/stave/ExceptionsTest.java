@@ -83,6 +83,7 @@ class ExceptionsTest {
     void storeFullMessageGivesSizesIfKnown() {
         StoreFullException early = new StoreFullException("data", 100, 64);
         StoreFullException late = new StoreFullException("appending to 7.seg", CAUSE);
+        assertTrue(late.getMessage().contains("inodes"), "the operating system reports a lack of them as no space");
 
         assertTrue(early.getMessage().startsWith("data: no room for 100 bytes, 64 are usable."), early.getMessage());
         assertEquals(OptionalLong.of(100), early.needed());
