@@ -77,7 +77,7 @@ final class SpaceAdmission {
         Headroom room = check == null ? null : check.room;
         if (check == null || room == null) {
             long queued = joined - ended + length(request) + manifestBytes(request);
-            if (queued <= space.assured(request.content.onlyDeletes())) {
+            if (!request.refusedByLeader && queued <= space.assured(request.content.onlyDeletes())) {
                 return true;
             }
             check = new Check();
@@ -88,7 +88,7 @@ final class SpaceAdmission {
             check.loan = request.mayBorrow && request.content.isPurge ? FreedSpace.loanForDrops(store) : 0;
             long spendable = check.urgent ? room.forDeletes() + check.loan : room.forPuts();
             if (!check.urgent
-                    && check.needed > spendable - ahead
+                    && (request.refusedByLeader || check.needed > spendable - ahead)
                     && (request.content.count <= MAX_LOOKUPS
                             || check.needed <= Math.max(room.forFreeing(), room.deleteShare()))) {
                 FreedSpace freed = FreedSpace.of(request, store, groups);

@@ -144,6 +144,36 @@ class FreeingCommitsTest {
         }
     }
 
+    /** Merges and other writers can use up the space between the reading of the admission and that of the leader. */
+    @Test
+    void moveSucceedsIfOnlyTheAdmissionFindsRoomForPuts() {
+        long[] vanishing = {0};
+        StoreDirectory directory = (StoreDirectory) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {StoreDirectory.class}, (proxy, method, arguments) -> {
+                    if (method.getName().equals("usableBytes") && isAdmitting()) {
+                        return disk.usableBytes() + vanishing[0];
+                    }
+                    try {
+                        return method.invoke(disk, arguments);
+                    } catch (InvocationTargetException e) {
+                        throw e.getCause();
+                    }
+                });
+        try (Stave store = Engine.open(directory, MANUAL, INLINE)) {
+            fillCompletely(store);
+            vanishing[0] = 1 << 20;
+
+            assertTrue(store.apply(new Batch().delete(key(0)).put(key(MOVED), VALUE))
+                    .applied());
+            assertThrows(StoreFullException.class, () -> store.put(key(0), VALUE));
+        }
+    }
+
+    private static boolean isAdmitting() {
+        return StackWalker.getInstance()
+                .walk(frames -> frames.anyMatch(frame -> frame.getClassName().endsWith(".SpaceAdmission")));
+    }
+
     @Test
     void compressedJobsAreMovedAndShortened() {
         Random random = new Random(1);
