@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * {@link #admits} returns false under the writers' lock, {@link #prepare} measures the disk without it, and the request
  * tries again. It must then fit together with all requests that had not finished before the measurement. Some of those
  * may be on the disk already, so if only they are in its way, it waits for them and measures again.
+ *
+ * <p>A reading can be too high while a merge moves space. So once a request has failed for lack of space, each further
+ * attempt asks what it frees, even if it seems to fit as a put. Otherwise its last one could fail as a put.
  */
 final class SpaceAdmission {
 
@@ -77,7 +80,7 @@ final class SpaceAdmission {
         Headroom room = check == null ? null : check.room;
         if (check == null || room == null) {
             long queued = joined - ended + length(request) + manifestBytes(request);
-            if (!request.refusedByLeader && queued <= space.assured(request.content.onlyDeletes())) {
+            if (!request.lackedSpace && queued <= space.assured(request.content.onlyDeletes())) {
                 return true;
             }
             check = new Check();
@@ -88,7 +91,7 @@ final class SpaceAdmission {
             check.loan = request.mayBorrow && request.content.isPurge ? FreedSpace.loanForDrops(store) : 0;
             long spendable = check.urgent ? room.forDeletes() + check.loan : room.forPuts();
             if (!check.urgent
-                    && (request.refusedByLeader || check.needed > spendable - ahead)
+                    && (request.lackedSpace || check.needed > spendable - ahead)
                     && (request.content.count <= MAX_LOOKUPS
                             || check.needed <= Math.max(room.forFreeing(), room.deleteShare()))) {
                 FreedSpace freed = FreedSpace.of(request, store, groups);

@@ -190,7 +190,7 @@ public final class WriteQueue {
             // The leader's own refusal comes before any I/O, and does not ask what the request frees.
             boolean unwritten = failure instanceof StoreFullException refusal
                     && refusal.needed().isPresent();
-            request.refusedByLeader |= unwritten;
+            request.lackedSpace |= failure instanceof StoreFullException;
             boolean mayFree = unwritten || request.waitsForRoom() || request.content.hasDeletes();
             int maxRetries = !request.failedAlone ? MAX_SPACE_RETRIES : mayFree ? 1 : 0;
             boolean retry = failure instanceof StoreFullException && retries < maxRetries;

@@ -52,8 +52,8 @@ public final class WriteRequest extends Waiter {
     /** Whether its own append has failed, in a group without other records. */
     boolean failedAlone;
 
-    /** Whether the leader has found less space than the admission, which may err again while merges run. */
-    boolean refusedByLeader;
+    /** Whether an attempt was admitted, but then failed for lack of disk space. */
+    boolean lackedSpace;
 
     /** Its writes of keys that a function on its thread has read. Set before the lock is taken. */
     List<DirectWriteGuard.Hit> directWrites = List.of();

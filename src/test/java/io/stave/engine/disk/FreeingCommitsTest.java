@@ -9,6 +9,7 @@ import static io.stave.engine.disk.SmallDisk.key;
 import static io.stave.engine.support.TestSettings.INLINE;
 import static io.stave.engine.support.TestSettings.THREADED;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -17,16 +18,22 @@ import io.stave.Compression;
 import io.stave.Stave;
 import io.stave.StoreFullException;
 import io.stave.engine.Engine;
+import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.QuietLog;
+import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Queue;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -127,14 +134,7 @@ class FreeingCommitsTest {
     @ValueSource(booleans = {false, true})
     void longMoveBorrowsNothingThatNoMergeWouldReturn(boolean linked) {
         SimulatedDirectory large = SmallDisk.of(16 << 20);
-        StoreDirectory directory = (StoreDirectory) Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {StoreDirectory.class}, (proxy, method, arguments) -> {
-                    try {
-                        return method.getName().equals("isLinked") ? linked : method.invoke(large, arguments);
-                    } catch (InvocationTargetException e) {
-                        throw e.getCause();
-                    }
-                });
+        StoreDirectory directory = overriding(large, "isLinked", real -> linked);
         try (Stave store = Engine.open(directory, linked ? AUTOMATIC : MANUAL, THREADED)) {
             fillWith(store, () -> new byte[240_000]);
             topUp(store);
@@ -148,17 +148,8 @@ class FreeingCommitsTest {
     @Test
     void moveSucceedsIfOnlyTheAdmissionFindsRoomForPuts() {
         long[] vanishing = {0};
-        StoreDirectory directory = (StoreDirectory) Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {StoreDirectory.class}, (proxy, method, arguments) -> {
-                    if (method.getName().equals("usableBytes") && isAdmitting()) {
-                        return disk.usableBytes() + vanishing[0];
-                    }
-                    try {
-                        return method.invoke(disk, arguments);
-                    } catch (InvocationTargetException e) {
-                        throw e.getCause();
-                    }
-                });
+        StoreDirectory directory =
+                overriding(disk, "usableBytes", real -> (long) real + (isAdmitting() ? vanishing[0] : 0));
         try (Stave store = Engine.open(directory, MANUAL, INLINE)) {
             fillCompletely(store);
             vanishing[0] = 1 << 20;
@@ -167,6 +158,77 @@ class FreeingCommitsTest {
                     .applied());
             assertThrows(StoreFullException.class, () -> store.put(key(0), VALUE));
         }
+    }
+
+    /** The operating system's refusal uses up the only retry, so that retry must not count the move as a put. */
+    @Test
+    void moveSucceedsIfTheReadingAfterAFailedAppendIsTooHigh() {
+        boolean[] failsNext = {false};
+        long[] vanishing = {0};
+        StoreDirectory directory = overriding(disk, "usableBytes", real -> {
+            if (isAdmitting()) {
+                return (long) real + vanishing[0];
+            }
+            if (failsNext[0]) {
+                failsNext[0] = false;
+                vanishing[0] = 1 << 20;
+                throw new NoSpaceException("segment", null);
+            }
+            return real;
+        });
+        try (Stave store = Engine.open(directory, MANUAL, INLINE)) {
+            fillCompletely(store);
+            failsNext[0] = true;
+
+            assertTrue(store.apply(new Batch().delete(key(0)).put(key(MOVED), VALUE))
+                    .applied());
+            assertFalse(failsNext[0], "no append has failed");
+        }
+    }
+
+    /** A short request takes no reading of its own if another writer's has assured it of room. */
+    @Test
+    void moveSucceedsIfAnotherWritersReadingIsTooHigh() {
+        long[] vanishing = {0};
+        Queue<Runnable> duringRefusal = new ArrayDeque<>();
+        StoreDirectory roomy =
+                overriding(disk, "usableBytes", real -> (long) real + (isAdmitting() ? vanishing[0] : 0));
+        // The leader looks for a quarantine while it words its refusal.
+        StoreDirectory directory = overriding(roomy, "exists", real -> {
+            if (!duringRefusal.isEmpty()) {
+                duringRefusal.remove().run();
+            }
+            return real;
+        });
+        try (Stave store = Engine.open(directory, MANUAL, INLINE)) {
+            fillCompletely(store);
+            vanishing[0] = 1 << 20;
+            List<CompletableFuture<Long>> others = new ArrayList<>();
+            duringRefusal.add(() -> others.add(store.putAsync(COUNTER, VALUE)));
+
+            assertTrue(store.apply(new Batch().delete(key(0)).put(key(MOVED), VALUE))
+                    .applied());
+            assertThrows(CompletionException.class, others.get(0)::join);
+        }
+    }
+
+    private interface Rewrite {
+        Object of(Object result) throws IOException;
+    }
+
+    /** Returns a directory that rewrites the results of one method. */
+    private static StoreDirectory overriding(StoreDirectory real, String name, Rewrite rewrite) {
+        return (StoreDirectory) Proxy.newProxyInstance(
+                StoreDirectory.class.getClassLoader(),
+                new Class<?>[] {StoreDirectory.class},
+                (proxy, method, arguments) -> {
+                    try {
+                        Object result = method.invoke(real, arguments);
+                        return method.getName().equals(name) ? rewrite.of(result) : result;
+                    } catch (InvocationTargetException e) {
+                        throw e.getCause();
+                    }
+                });
     }
 
     private static boolean isAdmitting() {
