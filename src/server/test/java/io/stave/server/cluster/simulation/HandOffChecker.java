@@ -31,9 +31,6 @@ final class HandOffChecker {
     /** How long a client may wait for a peer to store a copy of its hand-off. */
     private static final long COPYING = TimeUnit.MILLISECONDS.toNanos(1_000);
 
-    /** The {@link HandOff.Refusal#LATE} rejection, as results store it. */
-    private static final long LATE = 2;
-
     /** Stands for the node of a hand-off whose time of acceptance is unknown. */
     private static final PeerId UNKNOWN_NODE = new PeerId();
 
@@ -92,7 +89,7 @@ final class HandOffChecker {
         List<Write> before = writes.getOrDefault(handOff.key(), List.of());
         if (!entry.isDone()) {
             long reason = entry.attempt().get().result().number();
-            if (reason == LATE && !handOff.sure() && handOff.since() == 0) {
+            if (reason == HandOff.Refusal.LATE.ordinal() && !handOff.sure() && handOff.since() == 0) {
                 return; // Its age counts from the last write that its node had seen, and there is none.
             }
             // A node cannot know which writes it missed for a key that has moved.
