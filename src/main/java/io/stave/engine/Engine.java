@@ -183,7 +183,7 @@ public final class Engine extends AbstractStoreReader
             return new StoreFullException(
                     "opening the store " + directory.path(),
                     " Free some disk space outside the store, and open it again. A read-only open needs none."
-                            + " If the disk has space, check its free inodes ('df -i') and your quota.",
+                            + NoSpaceException.CHECK_INODES,
                     cause);
         }
         return new StoreIOException(

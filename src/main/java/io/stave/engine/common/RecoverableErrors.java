@@ -1,6 +1,7 @@
 package io.stave.engine.common;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.stave.StoreFullException;
 import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.lock.Mutex;
 import java.util.ArrayList;
@@ -37,7 +38,7 @@ public final class RecoverableErrors {
                 "complete segments are sealed again"),
         MERGES(
                 "merging in the background failed",
-                "It will be retried, and no space is reclaimed until then; check the disk",
+                "It will be retried, and no space is reclaimed until then; check the disk, its free space and inodes",
                 "merging in the background works again"),
         DROPS(
                 "a drop cannot be finished",
@@ -107,7 +108,7 @@ public final class RecoverableErrors {
     public void failed(Work work, String subject, @Nullable Throwable cause) {
         mutex.lock();
         try {
-            String reason = cause == null ? subject : (subject.isEmpty() ? "" : subject + ". ") + describe(work, cause);
+            String reason = cause == null ? subject : (subject.isEmpty() ? "" : subject + ". ") + describe(cause);
             String message = work.begins + ": " + reason + (reason.endsWith(".") ? " " : ". ") + work.advice + ".";
             long now = clock.nanos();
             Failing before = failing.get(work);
@@ -131,9 +132,10 @@ public final class RecoverableErrors {
         }
     }
 
-    private static String describe(Work work, Throwable cause) {
-        // The message of a full disk says that "the write was undone", but a seal that fails keeps every write.
-        Throwable shown = work == Work.SEALS && cause.getCause() instanceof NoSpaceException full ? full : cause;
+    private static String describe(Throwable failure) {
+        // The advice in a StoreFullException is meant for a caller, and here there is none.
+        Throwable cause = failure instanceof StoreFullException ? failure.getCause() : null;
+        Throwable shown = cause == null ? failure : cause;
         return shown instanceof NoSpaceException ? String.valueOf(shown.getMessage()) : shown.toString();
     }
 

@@ -15,6 +15,9 @@ public final class NoSpaceException extends FileSystemException {
     /** The English ENOSPC message of Linux and macOS. */
     public static final String NO_SPACE = "No space left on device";
 
+    /** Ends the advice for a caller. The operating system reports a lack of inodes as it reports a lack of bytes. */
+    public static final String CHECK_INODES = " If the disk has space, check its free inodes ('df -i') and your quota.";
+
     @Serial
     private static final long serialVersionUID = 1L;
 

@@ -4,7 +4,6 @@ import io.stave.DiskRoom.Level;
 import io.stave.MergePlan;
 import io.stave.MergePolicy;
 import io.stave.StoreClosedException;
-import io.stave.StoreFullException;
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.NanoClock;
 import io.stave.engine.common.RecoverableErrors.Work;
@@ -296,9 +295,7 @@ public final class BackgroundMerge {
     }
 
     private long failed(Throwable failure) {
-        // The advice in a StoreFullException is meant for a caller, and here there is none.
-        Throwable cause = failure instanceof StoreFullException ? failure.getCause() : null;
-        errorHandler.recoverable().failed(Work.MERGES, cause == null ? failure : cause);
+        errorHandler.recoverable().failed(Work.MERGES, failure);
         wait = Math.min(MAX_BACKOFF_NANOS, Math.max(MIN_BACKOFF_NANOS, 2 * wait));
         waitUntil = clock.nanos() + wait;
         return wait;

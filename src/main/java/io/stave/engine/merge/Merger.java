@@ -235,7 +235,8 @@ public final class Merger {
                 store.counters.merges.incrementAndGet();
             }
         } catch (NoSpaceException e) {
-            String advice = space.advice().remedy(" Free disk space or delete keys, then merge again.");
+            String advice = space.advice()
+                    .remedy(" Free disk space or delete keys, then merge again." + NoSpaceException.CHECK_INODES);
             throw new StoreFullException(
                     rounds.describe(), " Completed rounds are kept, and no data is lost." + advice, e);
         } catch (IOException e) {

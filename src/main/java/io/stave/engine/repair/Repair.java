@@ -189,8 +189,7 @@ public final class Repair {
             throw new StoreFullException(
                     "repairing " + store,
                     " Nothing more is lost. Free disk space outside the store, or copy the store to a larger disk, and"
-                            + " repair it again. --dry-run says how much is missing. If it asks for nothing, check"
-                            + " the disk's free inodes ('df -i') and your quota.",
+                            + " repair it again. --dry-run says how much is missing." + NoSpaceException.CHECK_INODES,
                     e);
         }
     }

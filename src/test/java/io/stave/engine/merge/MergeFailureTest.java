@@ -19,12 +19,14 @@ import io.stave.MergeReport;
 import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.StoreClosedException;
+import io.stave.StoreFullException;
 import io.stave.StoreIOException;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.ForceFailedException;
+import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.Operation;
 import io.stave.engine.io.Replay;
 import io.stave.engine.io.SimulatedDirectory;
@@ -311,6 +313,19 @@ class MergeFailureTest extends MergeStores {
         assertEquals(expected, Keys.contents(store));
         store.close();
         assertEquals(List.of(), files.leaks());
+    }
+
+    @Test
+    void mergeThatTheOperatingSystemRefusesPointsToInodes() {
+        GateDirectory directory = new GateDirectory(several());
+        try (Stave store = Engine.open(directory, OPTIONS, INLINE)) {
+            GateDirectory.Rule rule = directory.fail(
+                    GateDirectory.FileOp.WRITE, GateDirectory::segment, new NoSpaceException("output", null));
+            String message =
+                    assertThrows(StoreFullException.class, store::merge).getMessage();
+            directory.remove(rule);
+            assertTrue(message.contains("merge again. If the disk has space, check its free inodes"), message);
+        }
     }
 
     @Test
