@@ -58,7 +58,7 @@ class FullDiskCrashIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"lost", "flipped"})
+    @ValueSource(strings = {"lost", "flipped", "refused"})
     void adviceOfARepairLeadsToAWritableStore(String damage) throws Exception {
         Scratch scratch = Scratch.create("full-repair");
         Namespace.run(

@@ -38,7 +38,7 @@ public final class FullDiskRepair {
         this.backups = scratch.resolve("backups");
     }
 
-    /** Arguments: "lost" or "flipped", and a directory for the volume and the backups. */
+    /** Arguments: "lost", "flipped" or "refused", and a directory for the volume and the backups. */
     public static void main(String[] arguments) throws Exception {
         Path scratch = Path.of(arguments[1]);
         Volume made;
@@ -52,10 +52,18 @@ public final class FullDiskRepair {
         try (Volume volume = made) {
             FullDiskRepair test = new FullDiskRepair(volume.path(), scratch);
             test.fill();
-            if (arguments[0].equals("lost")) {
-                test.repairLostSegment();
-            } else {
-                test.repairFlippedBits();
+            switch (arguments[0]) {
+                case "lost" -> test.repairLostSegment();
+                case "flipped" -> {
+                    test.flipBitsAndFillDisk();
+                    test.followDryRun();
+                }
+                case "refused" -> {
+                    test.flipBitsAndFillDisk();
+                    test.repairWithoutSpace();
+                    test.followDryRun();
+                }
+                default -> throw new IllegalArgumentException(arguments[0]);
             }
         }
     }
@@ -82,7 +90,7 @@ public final class FullDiskRepair {
         checkDelete();
     }
 
-    private void repairFlippedBits() throws IOException {
+    private void flipBitsAndFillDisk() throws IOException {
         for (int id = 1; id <= 4; id++) {
             try (RandomAccessFile segment =
                     new RandomAccessFile(store.resolve(SegmentNames.segment(id)).toFile(), "rw")) {
@@ -91,9 +99,14 @@ public final class FullDiskRepair {
             }
         }
         Volume.crowd(others);
+    }
 
+    private void repairWithoutSpace() {
         String refusal = run(1, "repair", "--from", backups, store);
         assertTrue(refusal.contains("--dry-run says how much is missing") && refusal.contains("'df -i'"), refusal);
+    }
+
+    private void followDryRun() throws IOException {
         String plan = run(3, "repair", "--dry-run", "--from", backups, store);
         assertTrue(plan.contains("the damaged files would be copied to"), plan);
         double shown = Double.parseDouble(figure("Free ([\\d.]+) MiB", plan)) * (1 << 20);
