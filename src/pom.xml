@@ -37,7 +37,7 @@
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- A fixed timestamp makes the jars reproducible. -->
-    <project.build.outputTimestamp>2027-01-09T00:00:00Z</project.build.outputTimestamp>
+    <project.build.outputTimestamp>2027-01-10T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.showWarnings>false</maven.compiler.showWarnings>
 
     <!-- The version in the server jar. The adapter supports 1.15 and later, which .ci/run checks. -->
