@@ -69,6 +69,9 @@ public final class LogClock {
     /** The time to which the leader was forced to advance, even if a write is waiting. */
     private long reached;
 
+    /** When a leader last reported its time, on the monotonic clock. */
+    private long reportedAt = Long.MIN_VALUE;
+
     private boolean isLeader;
 
     /** In append order; empty on a follower. */
@@ -128,7 +131,16 @@ public final class LogClock {
             offset = millis - monotonic();
             safeOffset = offset;
             wallClockOffset = UNKNOWN;
+            reportedAt = monotonic();
         }
+    }
+
+    /**
+     * When this clock last agreed with the leader's, in milliseconds of the monotonic clock. Since then, the leader's
+     * may have stopped.
+     */
+    public synchronized long reportedAt() {
+        return isLeader ? monotonic() : reportedAt;
     }
 
     /**

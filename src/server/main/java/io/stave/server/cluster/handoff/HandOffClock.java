@@ -1,6 +1,7 @@
 package io.stave.server.cluster.handoff;
 
 import io.stave.server.cluster.node.HandOffStore.Item;
+import io.stave.server.service.HandOff;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -42,6 +43,12 @@ final class HandOffClock {
     }
 
     synchronized long now() {
+        long unused = readLog();
+        return last;
+    }
+
+    /** Reads the log time, and detects whether a leader's report has set it back. */
+    private long readLog() {
         long time = log.getAsLong();
         long now = offsetOf(time);
         if (ahead > now + STALL_THRESHOLD_MILLIS) {
@@ -50,7 +57,7 @@ final class HandOffClock {
         }
         ahead = Math.max(ahead, now);
         last = Math.max(last, time);
-        return last;
+        return time;
     }
 
     private long offsetOf(long time) {
@@ -64,16 +71,30 @@ final class HandOffClock {
     synchronized void onAccepted(long time) {
         last = Math.max(last, time);
         ahead = Math.max(ahead, offsetOf(time));
-        long unused = now(); // Checks it against the log time before the hand-off can be delivered.
+        long unused = readLog(); // Checks it against the log time before the hand-off can be delivered.
         if (isUnsure(time - 1)) {
             unsureUntil(time);
         }
     }
 
+    /**
+     * Whether an item must wait for a leader to report its time. Only a report made after the item was accepted shows
+     * whether the log's clock had stopped.
+     *
+     * @param reportedAt when the last report arrived, in milliseconds of the monotonic clock
+     */
+    synchronized boolean awaitsReport(Item item, long reportedAt) {
+        HandOff write = item.write();
+        long acceptedAt = write.taken() - offsetOf(readLog());
+        // An item without a version may meet a leader of the first release, which reports no time.
+        return reportedAt < acceptedAt && !isUnsure(write.taken()) && write.known() != HandOff.NO_VERSION;
+    }
+
     /** Converts an item's timestamp for a log whose current time is {@code there}. */
-    Item toShardTime(Item item, long there) {
+    synchronized Item toShardTime(Item item, long there) {
+        long here = readLog();
         long taken = item.write().taken();
-        return item.at(Math.max(item.write().since(), taken + there - log.getAsLong()), !isUnsure(taken));
+        return item.at(Math.max(item.write().since(), taken + there - here), !isUnsure(taken));
     }
 
     /**

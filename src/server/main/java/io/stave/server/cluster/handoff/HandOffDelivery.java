@@ -239,8 +239,9 @@ public final class HandOffDelivery implements AutoCloseable {
             }
             int shard = router.shardNumber(item.write().key());
             GroupReachability contact = shards.shard(shard).contact();
+            boolean awaitsReport = times.awaitsReport(item, reportedAt(shard)); // before the time that it vouches for
             long time = shards.logTime(shard);
-            if (contact.isLost() || contact.isInDoubt() || time == 0) {
+            if (contact.isLost() || contact.isInDoubt() || time == 0 || awaitsReport) {
                 isSettled &= !isOwn(item);
             } else {
                 sent.add(router.executeWithin(
@@ -253,6 +254,18 @@ public final class HandOffDelivery implements AutoCloseable {
         return CompletableFuture.allOf(sent.toArray(CompletableFuture<?>[]::new))
                 .thenComposeAsync(
                         all -> finish(sent.stream().map(CompletableFuture::join).toList(), areAllSent), node.workers());
+    }
+
+    /**
+     * The older of the last reports from the leaders of the home group and of a shard. The time of a remote shard is
+     * never estimated, so it cannot be too high.
+     */
+    private long reportedAt(int shard) {
+        long home = shards.home().context().clock().reportedAt();
+        LocalShard local = shards.local(shard);
+        return local == null || !local.isMember()
+                ? home
+                : Math.min(home, local.context().clock().reportedAt());
     }
 
     private CompletableFuture<Boolean> finish(List<Sent> sent, boolean areAllSent) {

@@ -33,6 +33,19 @@ class LogClockTest {
         assertNull(clock.begin());
     }
 
+    /** An applied entry does not show whether the leader's clock had stopped before it. */
+    @Test
+    void clockAgreesWithTheLeaderAsOfItsLastReport() {
+        clock.applied(1_000);
+        assertEquals(Long.MIN_VALUE, clock.reportedAt());
+        clock.onLeaderTime(2_000);
+        now += 700;
+        clock.applied(2_500);
+        assertEquals(now - 700, clock.reportedAt());
+        clock.becomeLeader(2_500);
+        assertEquals(now, clock.reportedAt());
+    }
+
     /** The node was isolated for a while and used its own clock. */
     @Test
     void newLeaderDiscardsTheSkewedTimeItUsedWhileIsolated() {

@@ -26,9 +26,13 @@ class HandOffClockTest {
         log += passed;
     }
 
+    private static Item item(long timestamp, long version) {
+        Delete delete = new Delete(NamespacedKey.of(Namespace.DEFAULT, new byte[1]));
+        return Item.of("node", new HandOff(delete, timestamp, KNOWN, version));
+    }
+
     private HandOff toShardTime(long timestamp, long shardTime) {
-        HandOff write = new HandOff(new Delete(NamespacedKey.of(Namespace.DEFAULT, new byte[1])), timestamp, KNOWN, 7);
-        return times.toShardTime(Item.of("node", write), shardTime).write();
+        return times.toShardTime(item(timestamp, 7), shardTime).write();
     }
 
     private boolean isUncertain(long timestamp) {
@@ -60,6 +64,36 @@ class HandOffClockTest {
         assertTrue(isUncertain(timestamp));
         advance(1_000);
         assertFalse(isUncertain(times.now()));
+    }
+
+    @Test
+    void pauseThatIsReportedJustBeforeTheDeliveryMakesTheTimestampUncertain() {
+        long timestamp = times.now();
+        advance(1_000);
+        log -= 1_200;
+        assertTrue(isUncertain(timestamp));
+    }
+
+    @Test
+    void certainTimestampAwaitsAReportMadeAfterIt() {
+        advance(5_000);
+        Item item = item(times.now(), 7);
+        advance(3_000);
+        assertTrue(times.awaitsReport(item, Long.MIN_VALUE));
+        assertTrue(times.awaitsReport(item, 4_999));
+        assertFalse(times.awaitsReport(item, 5_000));
+    }
+
+    /** It may be far ahead, and the leader does not compare it. */
+    @Test
+    void uncertainTimestampAwaitsNoReport() {
+        times.onAccepted(log + 12_000);
+        assertFalse(times.awaitsReport(item(log + 12_000, 7), millis));
+    }
+
+    @Test
+    void handOffWithoutAVersionAwaitsNoReport() {
+        assertFalse(times.awaitsReport(item(times.now(), HandOff.NO_VERSION), Long.MIN_VALUE));
     }
 
     /** The store gives each write of a key a distinct time. */

@@ -52,15 +52,18 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests how a follower stores a hand-off, and what it returns while the leader has a later write that the follower
- * lacks.
+ * Tests how a follower stores a hand-off, when it delivers it, and what it returns while the leader has a later write
+ * that the follower lacks.
  */
 class PendingHandOffsTest {
 
     private static final NamespacedKey KEY = NamespacedKey.of(Namespace.DEFAULT, new byte[] {1});
     private static final PeerId SELF = new PeerId("127.0.0.1", 1);
+    private static final PeerId LEADER = new PeerId("127.0.0.1", 2);
 
     /** Entries that the leader has acknowledged but this node has not applied. */
     private final List<byte[]> missed = new ArrayList<>();
@@ -69,6 +72,10 @@ class PendingHandOffsTest {
     private long nanos;
     private NodeContext node;
     private LocalShard shard;
+
+    /** Has a clock of its own, as in a sharded cluster. */
+    private LocalShard home;
+
     private HandOffService handOffs;
 
     private final NodeImpl raftNode = new NodeImpl("follower", SELF) {
@@ -93,25 +100,9 @@ class PendingHandOffsTest {
                     case "schedule" -> timers.add((Runnable) arguments[1]);
                     default -> method.invoke(real, arguments);
                 }));
-        GroupContext context = GroupContext.of(GroupContext.HOME, directory, SELF, node, () -> {});
-        context.leadership().onLeaderElected(new PeerId("127.0.0.1", 2), 1);
-        shard = new LocalShard(
-                context,
-                new ShardClient(this::acknowledge, GroupContext.HOME),
-                (group, log, listener, participates) -> {
-                    Replica replica = new Replica(directory.resolve("data"), log, Runnable::run);
-                    return SimulatedMember.of(
-                            group, replica, SimulatedMember.machine(group, replica, raftNode), raftNode, null);
-                },
-                () -> {},
-                () -> {});
-        ShardSource shards = fake(
-                ShardSource.class,
-                (proxy, method, arguments) -> method.getName().equals("map") ? ShardMap.UNSHARDED : shard);
-        HandOffPeers peers = fake(
-                HandOffPeers.class,
-                (proxy, method, arguments) -> method.getName().equals("responding") ? List.of() : null);
-        handOffs = new HandOffService(SELF, node, shards, peers, new Router(shards), () -> true);
+        shard = follower(directory);
+        home = follower(directory.resolve("home"));
+        handOffs = service();
 
         write(put("old"));
         catchUp();
@@ -123,10 +114,39 @@ class PendingHandOffsTest {
         assertEquals("kept", get());
     }
 
+    private LocalShard follower(Path directory) {
+        GroupContext context = GroupContext.of(GroupContext.HOME, directory, SELF, node, () -> {});
+        context.leadership().onLeaderElected(LEADER, 1);
+        return new LocalShard(
+                context,
+                new ShardClient(this::acknowledge, GroupContext.HOME),
+                (group, log, listener, participates) -> {
+                    Replica replica = new Replica(directory.resolve("data"), log, Runnable::run);
+                    return SimulatedMember.of(
+                            group, replica, SimulatedMember.machine(group, replica, raftNode), raftNode, null);
+                },
+                () -> {},
+                () -> {});
+    }
+
+    private HandOffService service() {
+        ShardSource shards = fake(ShardSource.class, (proxy, method, arguments) -> switch (method.getName()) {
+            case "map" -> ShardMap.UNSHARDED;
+            case "home" -> home;
+            case "logTime" -> shard.context().clock().entryTime();
+            default -> shard;
+        });
+        HandOffPeers peers = fake(
+                HandOffPeers.class,
+                (proxy, method, arguments) -> method.getName().equals("responding") ? List.of() : null);
+        return new HandOffService(SELF, node, shards, peers, new Router(shards), () -> true);
+    }
+
     @AfterEach
     void close() {
         handOffs.close();
         shard.close();
+        home.close();
     }
 
     private static <T> T fake(Class<T> type, InvocationHandler handler) {
@@ -196,6 +216,33 @@ class PendingHandOffsTest {
         assertEquals(HandOff.NO_VERSION, acceptWhileIsolated().known());
         node.featureVersions().agreed(FeatureVersions.KNOWN_VERSIONS);
         assertEquals(shard.replica().state().version(), acceptWhileIsolated().known());
+    }
+
+    /** Until then, the follower cannot know whether that group's clock has stopped. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void deliveryWaitsUntilBothLeadersHaveReportedTheirTime(boolean homeReportsFirst) {
+        report(home);
+        report(shard);
+        HandOff unused = acceptWhileIsolated();
+
+        report(homeReportsFirst ? home : shard);
+        tickInContact();
+        assertEquals(0, missed.size());
+
+        report(homeReportsFirst ? shard : home);
+        tickInContact();
+        assertEquals(1, missed.size());
+    }
+
+    private void report(LocalShard group) {
+        group.context().onLeaderTime(LEADER, 1_000_000 + TimeUnit.NANOSECONDS.toMillis(nanos));
+    }
+
+    private void tickInContact() {
+        nanos += TimeUnit.SECONDS.toNanos(1);
+        shard.contact().heard(nanos);
+        handOffs.tick();
     }
 
     private HandOff acceptWhileIsolated() {
