@@ -207,7 +207,11 @@ public final class ReplicaChanges {
         return both;
     }
 
-    static boolean isMark(NamespacedKey key) {
+    /**
+     * {@return whether a key is that of a mark} A mark must not be rewritten: a new shard inherits those older than its
+     * split, from copies of the parent that each node makes at a different time.
+     */
+    public static boolean isMark(NamespacedKey key) {
         return key.stored().length > MARKS.length && key.startsWith(MARKS);
     }
 

@@ -1,5 +1,6 @@
 package io.stave.server.cluster.route;
 
+import io.stave.server.replica.ReplicaChanges;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Put;
 import io.stave.server.service.Command.SetExpiry;
@@ -41,9 +42,10 @@ final class Renewal {
         this.places = places;
     }
 
-    /** {@return the renewal that a delayed outcome needs; null if the transaction has set no TTL} */
+    /** {@return the renewal that a delayed outcome needs; null if it has set no TTL of a client's key} */
     static @Nullable Renewal of(ServiceTransaction transaction, Outcome late) {
         Map<NamespacedKey, Integer> last = finalTtls(transaction, late);
+        last.keySet().removeIf(ReplicaChanges::isMark);
         return last.isEmpty() ? null : new Renewal(transaction, late, List.copyOf(last.values()));
     }
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.server.replica.ReplicaChanges;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Put;
 import io.stave.server.service.Command.SetExpiry;
@@ -53,6 +54,12 @@ class RenewalTest {
         Result refused = Result.received(Status.NOT_DONE, null, 0, 0);
         assertNull(Renewal.of(of(put(1, SECOND)), new Outcome(true, -1, List.of(refused))));
         assertNull(Renewal.of(of(put(1, SECOND)), new Outcome(false, 0, List.of())));
+    }
+
+    /** If the shard has split meanwhile, only some replicas of the new shard would inherit the mark. */
+    @Test
+    void markOfTheChangeFeedIsNotRenewed() {
+        assertNull(Renewal.of(ReplicaChanges.mark(), done(1)));
     }
 
     @Test
