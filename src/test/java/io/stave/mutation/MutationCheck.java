@@ -32,6 +32,8 @@ class MutationCheck {
 
     private static final Pattern CHOSEN = Pattern.compile(System.getProperty("stave.mutants", ""));
 
+    private static final long TIMEOUT_SECONDS = 600;
+
     @TempDir
     Path scratch;
 
@@ -57,7 +59,7 @@ class MutationCheck {
 
     /** A mutant that makes its tests hang also counts as killed. */
     long timeoutSeconds() {
-        return 600;
+        return TIMEOUT_SECONDS;
     }
 
     /** Further system properties for the tests. */
@@ -124,7 +126,9 @@ class MutationCheck {
                 .redirectOutput(output.toFile())
                 .start();
         try {
-            if (!runner.waitFor(timeoutSeconds(), TimeUnit.SECONDS)) {
+            // The unmodified code runs the tests of all mutants, so a sample's short timeout does not suit it.
+            long seconds = classes == null ? Math.max(TIMEOUT_SECONDS, timeoutSeconds()) : timeoutSeconds();
+            if (!runner.waitFor(seconds, TimeUnit.SECONDS)) {
                 System.out.println("  the tests hang");
                 return MutantTestRunner.EXIT_KILLED;
             }

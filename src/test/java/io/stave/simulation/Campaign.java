@@ -38,6 +38,10 @@ final class Campaign {
         simulatedNanos += result.nanos();
     }
 
+    int runs() {
+        return runs;
+    }
+
     long seconds() {
         return TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - started);
     }

@@ -14,8 +14,11 @@ import org.junit.jupiter.api.Test;
  */
 class StoreSimulationCampaign {
 
-    /** Enough to reach the rarest milestone many times. */
+    /** A campaign of this length must make every check, and reach every milestone and operation. */
     private static final long SECONDS_TO_REACH_EVERYTHING = 600;
+
+    /** Enough to reach the rarest of them many times. On a slow machine, they take longer than that. */
+    private static final int RUNS_TO_REACH_EVERYTHING = 15_000;
 
     @Test
     void noSeedFails() {
@@ -28,7 +31,8 @@ class StoreSimulationCampaign {
         Operation only = selected();
         System.out.println("Simulating from seed " + first + " for " + seconds + " s");
         Campaign campaign = new Campaign();
-        for (long seed = first; campaign.seconds() < seconds; seed++) {
+        boolean needsEverything = only == null && seconds >= SECONDS_TO_REACH_EVERYTHING;
+        for (long seed = first; campaign.seconds() < seconds || (needsEverything && mayReachMore(campaign)); seed++) {
             long minute = campaign.seconds() / 60;
             if (only == null || Scenario.of(seed).operations().contains(only)) {
                 campaign.run(seed);
@@ -41,12 +45,16 @@ class StoreSimulationCampaign {
             System.out.print(campaign.ledger);
         }
         System.out.println("No seed has failed: " + campaign);
-        if (only == null && seconds >= SECONDS_TO_REACH_EVERYTHING) {
+        if (needsEverything) {
             assertEquals(List.of(), campaign.missing(), "the checks, milestones and operations that are too rare");
         } else if (only == null && !campaign.missing().isEmpty()) {
             System.out.println(campaign.missing().size() + " checks, milestones and operations were rare or missing."
                     + " Run at least " + SECONDS_TO_REACH_EVERYTHING + " s to cover them");
         }
+    }
+
+    private static boolean mayReachMore(Campaign campaign) {
+        return campaign.runs() < RUNS_TO_REACH_EVERYTHING && !campaign.missing().isEmpty();
     }
 
     private static @Nullable Operation selected() {
