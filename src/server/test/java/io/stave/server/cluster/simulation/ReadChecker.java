@@ -199,6 +199,9 @@ final class ReadChecker {
                                 || group.log.hasElected(since, (now + 1) * MILLI),
                         "a key " + (isExpired ? "has" : "has not") + " expired at " + now + " ms but was due at " + due,
                         request);
+                if (isExpired) {
+                    break; // It stays expired, even once the fault that explains it has passed.
+                }
             }
         }
     }
