@@ -85,13 +85,20 @@ abstract class ReplicaReads {
 
     /**
      * {@return the hand-off for a write accepted without a leader, with this replica's log position} If the key has
-     * moved to another shard, whose log has its own time, all writes there count as unseen.
+     * moved to another shard, the position is that of the split. Without the split's record, all writes of the key
+     * count as unseen.
      */
     public HandOff handOff(Command write, long taken) {
         ReplicaState known = state();
-        return slots().has(write.key())
-                ? new HandOff(write, taken, known.time(), known.version())
-                : new HandOff(write, taken, known.time() - HandOff.DELETE_RETENTION_MILLIS / 2, 0);
+        if (slots().has(write.key())) {
+            return new HandOff(write, taken, known.time(), known.version());
+        }
+        for (ChildShard child : children()) {
+            if (child.slots().has(write.key())) {
+                return new HandOff(write, taken, child.time(), child.version());
+            }
+        }
+        return new HandOff(write, taken, known.time() - HandOff.DELETE_RETENTION_MILLIS / 2, 0);
     }
 
     static ServiceException moved() {

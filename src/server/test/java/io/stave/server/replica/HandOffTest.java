@@ -12,6 +12,7 @@ import io.stave.server.cluster.node.HandOffStore;
 import io.stave.server.cluster.node.HandOffStore.Item;
 import io.stave.server.replica.codec.TransactionCodec;
 import io.stave.server.service.Attempt;
+import io.stave.server.service.ChildShard;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Delete;
 import io.stave.server.service.Command.Get;
@@ -287,11 +288,26 @@ class HandOffTest {
         assertRejected(Refusal.OLDER, at(41, older));
     }
 
+    /** Otherwise it would lose to a conditional write that its node had seen. */
+    @Test
+    void hintedHandOffForAMovedKeyCarriesThePositionOfItsSplit() {
+        int slot = Slots.of(KEY);
+        at(10, put("lock", Value.NEVER, Condition.ABSENT));
+        at(11, new Command.SplitShard(6, new Slots(slot + 1, Slots.COUNT), List.of("a:1:2")));
+        long split = at(12, new Command.SplitShard(7, new Slots(slot, slot + 1), List.of("a:1:2")))
+                .version();
+        at(13, new Put(NamespacedKey.clusterRecord("later"), new byte[1]));
+        HandOff late = replica.handOff(put("late"), START + 14);
+        assertEquals(split, late.known());
+        assertEquals(START + 12, late.since());
+    }
+
     /** The key is in another shard, whose log time may be earlier. */
     @Test
-    void hintedHandOffForAKeyMovedByASplitCarriesNoKnownVersion() {
+    void hintedHandOffForAKeyMovedByAForgottenSplitCarriesNoKnownVersion() {
         at(10, put("known"));
         at(11, new Command.SplitShard(7, Slots.ALL, List.of("a:1:2")));
+        at(11, new Delete(ChildShard.key(7)));
         HandOff late = replica.handOff(put("late"), START + 12);
         assertEquals(0, late.known());
         assertTrue(

@@ -35,6 +35,11 @@ class ClusterSimulationTest {
         check(920_000_000_793L);
     }
 
+    @Test
+    void handOffThatIsAcceptedDuringASplitReplacesAnEarlierConditionalWrite() {
+        check(930_000_001_826L);
+    }
+
     private static void check(long seed) {
         Schedule schedule = Schedule.of(seed);
         Throwable failure = Simulation.run(schedule);
